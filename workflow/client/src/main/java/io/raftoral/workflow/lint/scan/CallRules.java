@@ -41,9 +41,6 @@ final class CallRules {
 
   private CallRules() {}
 
-  /** A broken rule, and what is said about it. */
-  record Said(Rule rule, String what, boolean recent) {}
-
   /** The rule that a call breaks by its name, unless its arguments show that it does no harm. */
   static KnownCalls.@Nullable Broken broken(Scan scan, MethodCall call) {
     KnownCalls.Broken broken = scan.broken(call.owner(), call.name(), call.descriptor());
@@ -56,27 +53,28 @@ final class CallRules {
         : broken;
   }
 
-  /** What else is wrong with a call, or null. */
-  static @Nullable Said check(MethodCall call) {
+  /** Reports what else is wrong with a call. */
+  static void check(Visit visit, MethodCall call, int line) {
     Value receiver = call.receiver();
     String holder = receiver == null ? null : receiver.holder();
     boolean isAtomic = call.owner().startsWith("java/util/concurrent/atomic/");
     boolean isService = receiver != null && receiver.given() != null;
     if (holder != null && !isService && (isAtomic || CHANGE.matcher(call.name()).matches() || isStateful(call))) {
-      return new Said(
-          Rule.STATIC_STATE, call.shown() + " on " + holder, holder.equals(Services.SHARED) || isStateful(call));
+      visit.report(Rule.STATIC_STATE, call.shown() + " on " + holder, line, holder.equals(Services.SHARED) || isStateful(call));
+    } else if (isParallel(call)) {
+      visit.report(Rule.THREAD, call.shown() + " in parallel", line, true);
+    } else if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
+      visit.report(Rule.RANDOM, call.shown() + " without parameters", line, true);
+    } else {
+      checkFormat(visit, call, line);
     }
-    if (call.isOf("java/util/stream/StreamSupport", "stream") && call.last().known() == Known.Constant.ONE) {
-      return new Said(Rule.THREAD, call.shown() + " in parallel", true);
-    }
+  }
+
+  /** Whether its arguments ask for several threads. */
+  private static boolean isParallel(MethodCall call) {
     boolean isBulk = call.owner().equals("java/util/concurrent/ConcurrentHashMap") && call.descriptor().startsWith("(J");
-    if (isBulk && call.argument(0).known() != Known.Constant.MOST) {
-      return new Said(Rule.THREAD, call.shown() + " in parallel", true);
-    }
-    if (call.isOf("javax/crypto/Cipher", "init") && isRandomEncryption(call)) {
-      return new Said(Rule.RANDOM, call.shown() + " without parameters", true);
-    }
-    return format(call);
+    return call.isOf("java/util/stream/StreamSupport", "stream") && call.last().known() == Known.Constant.ONE
+        || isBulk && call.argument(0).known() != Known.Constant.MOST;
   }
 
   /** Encryption for which nobody says with which initial vector. */
@@ -93,7 +91,7 @@ final class CallRules {
     return isStateful(call.owner()) && !call.name().matches("(get|to|has|is)[A-Z].*|hashCode|equals");
   }
 
-  private static @Nullable Said format(MethodCall call) {
+  private static void checkFormat(Visit visit, MethodCall call, int line) {
     boolean isFormat =
         call.owner().equals("java/lang/String")
                 && (call.name().equals("formatted")
@@ -102,9 +100,9 @@ final class CallRules {
                 && (call.name().equals("format") || call.name().equals("printf"))
                 && call.descriptor().startsWith("(Ljava/lang/String;");
     Value format = call.name().equals("formatted") && call.receiver() != null ? call.receiver() : call.argument(0);
-    return isFormat && format.known() instanceof Known.Text(String text) && LOCAL_FORMAT.matcher(text).find()
-        ? new Said(Rule.LOCALE, call.shown() + " with \"" + text + "\"", false)
-        : null;
+    if (isFormat && format.known() instanceof Known.Text(String text) && LOCAL_FORMAT.matcher(text).find()) {
+      visit.report(Rule.LOCALE, call.shown() + " with \"" + text + "\"", line, false);
+    }
   }
 
   /** Objects that a call makes a text of. */

@@ -8,7 +8,6 @@ import io.raftoral.workflow.lint.scan.Value.Degree;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
-import io.raftoral.workflow.lint.scan.Value.Taint;
 import java.lang.classfile.Opcode;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.constant.MethodTypeDesc;
@@ -46,7 +45,7 @@ final class CallScan {
   /** Whether the method starts parallel branches. */
   private boolean branches;
 
-  private @Nullable Taint condition;
+  private @Nullable Finding condition;
 
   /** The question for a log level that decides whether the present code runs, or null. */
   private @Nullable String level;
@@ -401,14 +400,14 @@ final class CallScan {
     if (!visit.quiet() || receiver == null || !CallRules.isChange(call) && !call.name().startsWith("load")) {
       return;
     }
-    Taint taint = condition;
+    Finding taint = condition;
     for (Value argument : call.arguments()) {
-      taint = Taint.join(taint, argument.taint());
+      taint = Finding.join(taint, argument.taint());
     }
-    Taint found = taint;
+    Finding found = taint;
     if (found != null && !origins.isEmpty()) {
       if (origins.getFirst() >= 0) {
-        at.change(origins.getFirst(), known -> known.tainted(Taint.join(known.taint(), found.warnOnly())));
+        at.change(origins.getFirst(), known -> known.tainted(Finding.join(known.taint(), found.warnOnly())));
       } else if (receiver.place().startsWith("f")) {
         scan.fields().stain(receiver.place().substring(1), found.warnOnly());
       }
@@ -416,7 +415,7 @@ final class CallScan {
   }
 
   /** What the code that is looked at depends on, if it runs only under a condition. */
-  void under(@Nullable Taint taint) {
+  void under(@Nullable Finding taint) {
     condition = taint;
   }
 

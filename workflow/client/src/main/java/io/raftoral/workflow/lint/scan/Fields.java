@@ -5,7 +5,6 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Degree;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
-import io.raftoral.workflow.lint.scan.Value.Taint;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
@@ -130,12 +129,12 @@ final class Fields {
   }
 
   private static Value reportTaint(Visit visit, Value value, String shown) {
-    Taint taint = value.taint();
+    Finding taint = value.taint();
     if (taint == null || visit.quiet()) {
       return value;
     }
     boolean isStatic = shown.startsWith("static ");
-    visit.scan().report(visit, taint, shown, taint.recent() || !isStatic);
+    visit.scan().report(visit, taint, shown, taint.isRecent() || !isStatic);
     return value.tainted(null);
   }
 
@@ -216,7 +215,7 @@ final class Fields {
   }
 
   /** What is in a field was changed, depending on a call that breaks a rule. */
-  void stain(String place, Taint taint) {
+  void stain(String place, Finding taint) {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {

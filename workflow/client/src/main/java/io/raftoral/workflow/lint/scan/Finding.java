@@ -2,6 +2,7 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.Rule;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A place in a workflow's code that is not deterministic.
@@ -25,6 +26,16 @@ public record Finding(
   /** The same place, however it is reached. */
   Finding place() {
     return new Finding(rule, owner, method, file, line, what);
+  }
+
+  /** The same, as at most a warning at registration. */
+  Finding warnOnly() {
+    return isRecent ? this : new Finding(rule, owner, method, file, line, what, path, true);
+  }
+
+  /** Of two calls that a value depends on, the one that is reported. */
+  static @Nullable Finding join(@Nullable Finding one, @Nullable Finding other) {
+    return one == null ? other : one;
   }
 
   /** What, where, why, and what to do. */

@@ -55,11 +55,9 @@ public final class KnownCalls {
 
   /** The rule that a call breaks whatever its arguments are, or null. */
   @Nullable Broken broken(String owner, String name, String descriptor) {
-    for (RuleFile file : files) {
-      RuleFile.Line line = file.find(owner, name, descriptor);
-      if (line != null) {
-        return line.rule() == null ? null : new Broken(line.rule(), false);
-      }
+    RuleFile.Line own = inFiles(owner, name, descriptor);
+    if (own != null) {
+      return own.rule() == null ? null : new Broken(own.rule(), false);
     }
     if (ClassIndex.isThrowable(owner)) {
       // A library's exception tells of what has happened, wherever the library itself belongs.
@@ -75,13 +73,22 @@ public final class KnownCalls {
 
   /** Whether a call is known to compute its result, and to do nothing else. */
   boolean isPure(String owner, String name, String descriptor) {
-    for (RuleFile file : files) {
-      RuleFile.Line line = file.find(owner, name, descriptor);
-      if (line != null) {
-        return line.rule() == null;
-      }
+    RuleFile.Line own = inFiles(owner, name, descriptor);
+    if (own != null) {
+      return own.rule() == null;
     }
     RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
     return line != null && line.rule() == null || ClassIndex.isThrowable(owner);
+  }
+
+  /** What the application or a library says of a call, or null. */
+  private RuleFile.@Nullable Line inFiles(String owner, String name, String descriptor) {
+    for (RuleFile file : files) {
+      RuleFile.Line line = file.find(owner, name, descriptor);
+      if (line != null) {
+        return line;
+      }
+    }
+    return null;
   }
 }

@@ -5,7 +5,6 @@ import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
-import io.raftoral.workflow.lint.scan.Value.Taint;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Label;
@@ -386,7 +385,7 @@ final class MethodScan {
         loops.compare(left, right);
         calls.sinks().decide(left, line);
         calls.sinks().decide(right, line);
-        condition(Taint.join(left.taint(), right.taint()), at, branch.target());
+        condition(Finding.join(left.taint(), right.taint()), at, branch.target());
         reach(branch.target(), at);
       }
       case IFNULL, IFNONNULL -> {
@@ -464,10 +463,10 @@ final class MethodScan {
    * @param end the index of the first element behind it
    * @param depth of the stack when it was decided
    */
-  private record Condition(int end, int depth, Taint taint) {}
+  private record Condition(int end, int depth, Finding taint) {}
 
   /** What runs up to {@code target}, and the other way if there is one, depends on a call that breaks a rule. */
-  private void condition(@Nullable Taint taint, Frame at, Label target) {
+  private void condition(@Nullable Finding taint, Frame at, Label target) {
     int end = taint == null || !visit.quiet() ? -1 : loops.label(target);
     if (taint == null || end <= index) {
       return;
@@ -496,7 +495,7 @@ final class MethodScan {
   }
 
   private Value conditional(Value value) {
-    return conditions.isEmpty() ? value : value.tainted(Taint.join(value.taint(), conditions.getLast().taint));
+    return conditions.isEmpty() ? value : value.tainted(Finding.join(value.taint(), conditions.getLast().taint));
   }
 
   private void field(Frame at, FieldInstruction field) {

@@ -11,11 +11,9 @@ import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.ExceptionCatch;
 import java.lang.classfile.instruction.InvokeInstruction;
-import java.lang.classfile.instruction.LabelTarget;
 import java.lang.classfile.instruction.LineNumber;
 import java.lang.classfile.instruction.StackInstruction;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -65,12 +63,7 @@ final class MisusedEffects {
 
   /** Where nothing else is tried but side effects, an exception of the application cannot come. */
   private void uncaught(MethodModel method, List<CodeElement> code) {
-    Map<Label, Integer> labels = new HashMap<>();
-    for (int i = 0; i < code.size(); i++) {
-      if (code.get(i) instanceof LabelTarget target) {
-        labels.put(target.label(), i);
-      }
-    }
+    Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
     for (CodeElement each : code) {
       String type = each instanceof ExceptionCatch caught && caught.catchType().isPresent()
           ? caught.catchType().get().asInternalName()

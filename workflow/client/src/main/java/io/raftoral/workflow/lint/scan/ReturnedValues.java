@@ -5,7 +5,6 @@ import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Degree;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
-import io.raftoral.workflow.lint.scan.Value.Taint;
 import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 import java.util.Set;
@@ -64,7 +63,7 @@ final class ReturnedValues {
   /** What a method of the JDK or a library returns; or the new object. */
   Value ofPlatform(MethodCall call, Value result) {
     Value known = Nested.result(call, call.name().equals("<init>") ? created(call, result) : returned(call, result));
-    Taint taint = call.receiver() == null ? null : call.receiver().taint();
+    Finding taint = call.receiver() == null ? null : call.receiver().taint();
     for (Value each : call.arguments()) {
       taint = taint == null ? each.taint() : taint;
     }

@@ -8,7 +8,6 @@ import io.raftoral.workflow.lint.scan.MethodScan.Outcome;
 import io.raftoral.workflow.lint.scan.Value.Identity;
 import io.raftoral.workflow.lint.scan.Value.Known;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
-import io.raftoral.workflow.lint.scan.Value.Taint;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -460,17 +459,7 @@ public final class Scan {
     if (cover == Suppressions.Cover.FULL) {
       return;
     }
-    ClassModel owner = visit.in().owner();
-    Finding found =
-        new Finding(
-            rule,
-            ClassIndex.name(owner),
-            Suppressions.around(visit.in().method()),
-            file(owner),
-            line,
-            what,
-            visit.path(),
-            isRecent || cover == Suppressions.Cover.FORMER);
+    Finding found = finding(visit, rule, what, line, visit.path(), isRecent || cover == Suppressions.Cover.FORMER);
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
       findings.merge(found.place(), found, Scan::firmer);
@@ -482,21 +471,14 @@ public final class Scan {
   }
 
   /** A call that breaks a rule, where static fields are filled; null if that is meant to be there. */
-  @Nullable Taint taint(Visit visit, KnownCalls.Broken broken, String what, int line) {
+  @Nullable Finding taint(Visit visit, KnownCalls.Broken broken, String what, int line) {
     return Suppressions.of(visit, broken.rule()) == Suppressions.Cover.FULL
         ? null
-        : new Taint(
-            broken.rule(),
-            what,
-            broken.recent(),
-            ClassIndex.name(visit.in().owner()),
-            Suppressions.around(visit.in().method()),
-            file(visit.in().owner()),
-            line);
+        : finding(visit, broken.rule(), what, line, "", broken.recent());
   }
 
   /** Workflow code reads what depends on such a call: the call is what has to be mended. */
-  void report(Visit reader, Taint taint, String field, boolean isRecent) {
+  void report(Visit reader, Finding taint, String field, boolean isRecent) {
     Suppressions.Cover cover = Suppressions.of(reader, taint.rule());
     if (cover != Suppressions.Cover.FULL) {
       String what = taint.what() + " for " + field;
@@ -508,8 +490,10 @@ public final class Scan {
     }
   }
 
-  private static String file(ClassModel owner) {
-    return owner.findAttribute(Attributes.sourceFile()).map(each -> each.sourceFile().stringValue()).orElse("");
+  private static Finding finding(Visit visit, Rule rule, String what, int line, String path, boolean isRecent) {
+    ClassModel owner = visit.in().owner();
+    String file = owner.findAttribute(Attributes.sourceFile()).map(each -> each.sourceFile().stringValue()).orElse("");
+    return new Finding(rule, ClassIndex.name(owner), Suppressions.around(visit.in().method()), file, line, what, path, isRecent);
   }
 
   private static Finding firmer(Finding one, Finding other) {

@@ -24,10 +24,7 @@ final class SinkChecks {
 
   /** A call's receiver and arguments; release 0.1.0 did not look at those of method references. */
   void call(MethodCall call, Opcode opcode, int line, boolean isReference) {
-    CallRules.Said said = CallRules.check(call);
-    if (said != null) {
-      visit.report(said.rule(), said.what(), line, said.recent());
-    }
+    CallRules.check(visit, call, line);
     hash(call, opcode, line, isReference);
     given(call, line);
     Value receiver = call.receiver();

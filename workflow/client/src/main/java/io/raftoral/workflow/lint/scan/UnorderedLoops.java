@@ -199,14 +199,20 @@ final class UnorderedLoops {
   /** The index of a label, -1 if there is none. */
   int label(Label label) {
     if (labels.isEmpty()) {
-      labels = new HashMap<>();
-      for (int i = 0; i < code.size(); i++) {
-        if (code.get(i) instanceof LabelTarget target) {
-          labels.put(target.label(), i);
-        }
-      }
+      labels = labelsOf(code);
     }
     return labels.getOrDefault(label, -1);
+  }
+
+  /** The index of each label in a method's code. */
+  static Map<Label, Integer> labelsOf(List<CodeElement> code) {
+    Map<Label, Integer> found = new HashMap<>();
+    for (int i = 0; i < code.size(); i++) {
+      if (code.get(i) instanceof LabelTarget target) {
+        found.put(target.label(), i);
+      }
+    }
+    return found;
   }
 
   /** A variable's value, with its place if a loop carries it from round to round. */

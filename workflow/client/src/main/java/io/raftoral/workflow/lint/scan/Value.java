@@ -31,7 +31,7 @@ record Value(
     @Nullable Nondeterminism inner,
     @Nullable String holder,
     @Nullable String given,
-    @Nullable Taint taint,
+    @Nullable Finding taint,
     @Nullable Known known,
     Identity identity,
     String place,
@@ -81,21 +81,6 @@ record Value(
         return one == null ? other : one;
       }
       return other.degree.compareTo(one.degree) > 0 ? other : one;
-    }
-  }
-
-  /**
-   * A call that breaks a rule, and on which this depends.
-   *
-   * @param owner the class in whose code it is; the rest says where there
-   */
-  record Taint(Rule rule, String what, boolean recent, String owner, String method, String file, int line) {
-    Taint warnOnly() {
-      return recent ? this : new Taint(rule, what, true, owner, method, file, line);
-    }
-
-    static @Nullable Taint join(@Nullable Taint one, @Nullable Taint other) {
-      return one == null ? other : one;
     }
   }
 
@@ -217,7 +202,7 @@ record Value(
     return new Value(wide, type, ordered, lost, inner, holder, as, taint, known, identity, place, common);
   }
 
-  Value tainted(@Nullable Taint by) {
+  Value tainted(@Nullable Finding by) {
     return Objects.equals(by, taint) ? this : new Value(wide, type, ordered, lost, inner, holder, given, by, known, identity, place, common);
   }
 
