@@ -74,7 +74,7 @@ final class RegistrationLint {
     Scan.Result scanned = Scan.of(index, model, application(type, name), shared.rules);
     List<Finding> findings = scanned.findings();
     for (Finding finding : findings) {
-      if (policy.atRegistration(finding.rule(), finding.isRecent()) == Severity.WARNING) {
+      if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
         LOG.warn("workflow class {}: {}", type.getName(), finding.message());
       }
     }
@@ -90,7 +90,7 @@ final class RegistrationLint {
     }
     others.forEach(each -> LOG.warn("workflow class {}: {}", type.getName(), each));
     List<Finding> errors =
-        findings.stream().filter(each -> policy.atRegistration(each.rule(), each.isRecent()) == Severity.ERROR).toList();
+        findings.stream().filter(each -> policy.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR).toList();
     if (!errors.isEmpty()) {
       throw new ConfigurationException(
           "workflow class " + type.getName() + " is not deterministic:\n"

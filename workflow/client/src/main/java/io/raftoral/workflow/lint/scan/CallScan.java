@@ -107,8 +107,8 @@ final class CallScan {
     }
     KnownCalls.Broken broken = CallRules.broken(scan, call);
     if (broken != null) {
-      visit.report(broken.rule(), call.shown(), line, broken.recent());
-      Value made = result.lost(DefaultZone.made(call));
+      visit.report(broken.rule(), call.shown(), line, broken.isWarnOnly());
+      Value made = result.nondeterminism(DefaultZone.made(call));
       return visit.quiet() ? made.tainted(scan.taint(visit, broken, call.shown(), line)) : made;
     }
     sinks.call(call, opcode, line, isReference);
@@ -138,13 +138,13 @@ final class CallScan {
       call.arguments().forEach(argument -> scan.functions().escapes(argument.lambda()));
     }
     if (DefaultZone.isSet(call) && !origins.isEmpty()) {
-      at.change(origins.getFirst(), known -> known.lost(null));
+      at.change(origins.getFirst(), known -> known.nondeterminism(null));
       scan.fields().settle(origins.getFirst());
     }
     fill(call, origins, at, each);
     stain(call, origins, at);
     Value known = isEffect ? result : count(call, origins, results.ofPlatform(call, result), each);
-    return random == null ? known : known.lost(Nondeterminism.join(known.lost(), random.warnOnly()));
+    return random == null ? known : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), random.warnOnly()));
   }
 
   private void exempt(Known.@Nullable Lambda lambda) {
@@ -173,10 +173,10 @@ final class CallScan {
 
   // ------------------------------------------------------------------------------------------ where calls lead
 
-  private Visit next(Declared found, Declared around, @Nullable Nondeterminism each, boolean isRecent) {
+  private Visit next(Declared found, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
     return new Visit(
         scan, found, around, visit, visit.quiet(), Suppressions.forCallees(found, visit.allowed()), each,
-        level, visit.recent() || isRecent);
+        level, visit.isWarnOnly() || isWarnOnly);
   }
 
   private @Nullable Outcome follow(MethodCall call, Opcode opcode, Declared found, int line, @Nullable Nondeterminism each) {
@@ -196,7 +196,7 @@ final class CallScan {
     // Objects that are made for an element are that element's own.
     Nondeterminism around = isConstructor ? null : each;
     if (isConstructor) {
-      known.replaceAll(value -> value.lost() == null ? value : value.lost(value.lost().warnOnly()));
+      known.replaceAll(value -> value.nondeterminism() == null ? value : value.nondeterminism(value.nondeterminism().warnOnly()));
     }
     Outcome outcome = scan.isOpen(found) ? scan.visit(next(found, found, around, false), known) : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
@@ -215,7 +215,7 @@ final class CallScan {
       // The application's class is called by the name of its own, and the code is the JDK's: new MyThread().start().
       KnownCalls.Broken broken = scan.broken(declaring, call.name(), call.descriptor());
       if (broken != null) {
-        visit.report(broken.rule(), call.shown(), line, broken.recent());
+        visit.report(broken.rule(), call.shown(), line, broken.isWarnOnly());
       }
     }
     Value receiver = call.receiver();
@@ -229,30 +229,30 @@ final class CallScan {
   }
 
   private void spoil(Outcome outcome, List<Integer> origins, Frame at) {
-    outcome.spoiled().forEach((index, lost) -> {
+    outcome.spoiled().forEach((index, nondeterminism) -> {
       if (index < origins.size()) {
-        spoil(origins.get(index), lost.warnOnly(), at);
+        spoil(origins.get(index), nondeterminism.warnOnly(), at);
       }
     });
-    outcome.left().forEach((site, all) -> all.forEach((index, lost) -> spoil(site, index, lost, at)));
+    outcome.left().forEach((site, all) -> all.forEach((index, nondeterminism) -> spoil(site, index, nondeterminism, at)));
   }
 
   /** A function has filled in a random order what it holds on to. */
-  private void spoil(String site, int index, Nondeterminism lost, Frame at) {
+  private void spoil(String site, int index, Nondeterminism nondeterminism, Frame at) {
     List<Integer> from = captured.get(site);
     if (from == null) {
-      left.computeIfAbsent(site, any -> new HashMap<>()).put(index, lost);
+      left.computeIfAbsent(site, any -> new HashMap<>()).put(index, nondeterminism);
     } else if (index < from.size()) {
-      spoil(from.get(index), lost.warnOnly(), at);
+      spoil(from.get(index), nondeterminism.warnOnly(), at);
     }
   }
 
-  private void spoil(int origin, Nondeterminism lost, Frame at) {
+  private void spoil(int origin, Nondeterminism nondeterminism, Frame at) {
     if (origin >= 0) {
-      at.change(origin, known -> known.lost(Nondeterminism.join(known.lost(), lost)));
+      at.change(origin, known -> known.nondeterminism(Nondeterminism.join(known.nondeterminism(), nondeterminism)));
       Integer parameter = parameters.get(origin);
       if (parameter != null) {
-        spoiled.put(parameter, lost);
+        spoiled.put(parameter, nondeterminism);
       }
     }
   }
@@ -273,8 +273,8 @@ final class CallScan {
       call.arguments().forEach(argument -> keep(argument.lambda()));
       return null;
     }
-    Nondeterminism known = IterationOrder.lost(call.owner(), call.receiver());
-    Nondeterminism lost = known == null ? null : known.from(visit.key() + ":" + line);
+    Nondeterminism known = IterationOrder.nondeterminism(call.owner(), call.receiver());
+    Nondeterminism nondeterminism = known == null ? null : known.from(visit.key() + ":" + line);
     boolean isForOne = call.name().startsWith("compute") || call.name().equals("merge");
     boolean isLast = call.name().startsWith("forEach");
     Nondeterminism random = null;
@@ -284,15 +284,16 @@ final class CallScan {
         done.add(lambda.site());
         String given = call.receiver() == null ? null : call.receiver().given();
         Nondeterminism inner = call.receiver() == null ? null : call.receiver().inner();
-        Outcome outcome = run(lambda, line, lost == null || isForOne ? each : lost.as(Degree.CHOICE), given, inner, at);
+        Outcome outcome =
+            run(lambda, line, nondeterminism == null || isForOne ? each : nondeterminism.as(Degree.CHOICE), given, inner, at);
         if (isForOne && !origins.isEmpty()) {
           contain(origins.getFirst(), Nested.put(outcome.result()), at);
         }
         outcome.spoiled().forEach((index, lastly) -> spoil(lambda.site(), index, lastly, at));
         spoil(new Outcome(Value.ANY, Map.of(), outcome.left()), List.of(), at);
-        random = outcome.result().isChosen() ? Nondeterminism.join(random, outcome.result().lost()) : random;
-      } else if (isLast && lost != null) {
-        visit.report(lost, call.shown() + " on " + lost.source(), line);
+        random = outcome.result().isChosen() ? Nondeterminism.join(random, outcome.result().nondeterminism()) : random;
+      } else if (isLast && nondeterminism != null) {
+        visit.report(nondeterminism, call.shown() + " on " + nondeterminism.source(), line);
       }
     }
     return random;
@@ -450,16 +451,16 @@ final class CallScan {
     boolean isOfObject = call.descriptor().contains("Ljava/lang/Object;");
     boolean isSorted = IterationOrder.isSorted(receiver, call.owner());
     boolean isByTies = receiver.known() == Known.Ties.TIES;
-    Nondeterminism lost = null;
+    Nondeterminism nondeterminism = null;
     Nondeterminism inside = null;
     Identity contents = Identity.NONE;
     for (Value argument : call.arguments()) {
       contents = contents.join(isText || argument.type().startsWith("java/util/") ? argument.identity() : scan.identity(argument));
       inside = Nondeterminism.join(inside, call.name().endsWith("All") ? argument.inner() : Nested.put(argument));
-      Nondeterminism given = isText && isOfObject ? results.text(argument) : argument.lost();
+      Nondeterminism given = isText && isOfObject ? results.text(argument) : argument.nondeterminism();
       if (given != null && (given.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
         Nondeterminism put = isText ? given.as(Degree.CHOICE) : IterationOrder.atLeast(given, Degree.SEQUENCE);
-        lost = Nondeterminism.join(lost, isByTies ? put.warnOnly() : put);
+        nondeterminism = Nondeterminism.join(nondeterminism, isByTies ? put.warnOnly() : put);
       }
     }
     int around = Frame.around(origin);
@@ -469,11 +470,11 @@ final class CallScan {
             : origin >= 0 ? loops.isOutside(origin, receiver) : receiver.place().startsWith("f");
     boolean isInSequence = CallRules.isInSequence(receiver, call);
     if (each != null && isOutside && isByTies) {
-      lost = Nondeterminism.join(lost, each.as(Degree.SEQUENCE).warnOnly());
+      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.SEQUENCE).warnOnly());
     } else if (each != null && isOutside && !isSorted && isInSequence) {
-      lost = Nondeterminism.join(lost, each.as(isText ? Degree.CHOICE : Degree.SEQUENCE));
+      nondeterminism = Nondeterminism.join(nondeterminism, each.as(isText ? Degree.CHOICE : Degree.SEQUENCE));
     } else if (each != null && isOutside && loops.isNumbered(call.arguments(), origin)) {
-      lost = Nondeterminism.join(lost, each.as(Degree.CHOICE).warnOnly());
+      nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.CHOICE).warnOnly());
     }
     if (!isText && !contents.equals(Identity.NONE)) {
       Identity all = contents;
@@ -481,11 +482,11 @@ final class CallScan {
       scan.fields().change(origin, known -> known.with(known.identity().join(all)));
     }
     contain(origin, isText ? null : inside, at);
-    contain(around, lost, at);
-    if (lost != null) {
-      spoil(origin, lost, at);
+    contain(around, nondeterminism, at);
+    if (nondeterminism != null) {
+      spoil(origin, nondeterminism, at);
       if (origin < 0 && receiver.place().startsWith("f")) {
-        scan.fields().spoil(receiver.place().substring(1), lost);
+        scan.fields().spoil(receiver.place().substring(1), nondeterminism);
       }
     }
   }

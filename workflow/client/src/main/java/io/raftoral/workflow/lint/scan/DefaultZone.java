@@ -36,7 +36,7 @@ final class DefaultZone {
   }
 
   /** Whether this is about a zone, and not about an order. */
-  static boolean is(@Nullable Nondeterminism lost) {
-    return lost != null && lost.rule() == Rule.ENVIRONMENT;
+  static boolean is(@Nullable Nondeterminism nondeterminism) {
+    return nondeterminism != null && nondeterminism.rule() == Rule.ENVIRONMENT;
   }
 }

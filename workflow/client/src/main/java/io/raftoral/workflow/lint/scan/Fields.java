@@ -108,7 +108,7 @@ final class Fields {
     scan.initialize(visit, declaring, receiver == null || declaring.flags().has(AccessFlag.ENUM));
     Value content = contents.getOrDefault(key, plain);
     Value value = content.wide() == isWide ? content.typed(isObject ? type : "") : plain;
-    value = DefaultZone.is(value.lost()) && settled.contains(key) ? value.lost(null) : value;
+    value = DefaultZone.is(value.nondeterminism()) && settled.contains(key) ? value.nondeterminism(null) : value;
     if (!content.type().isEmpty() && isObject && !scan.services().isConcrete(type)) {
       value = value.typed(content.type());
     }
@@ -134,7 +134,7 @@ final class Fields {
       return value;
     }
     boolean isStatic = shown.startsWith("static ");
-    visit.scan().report(visit, taint, shown, taint.isRecent() || !isStatic);
+    visit.scan().report(visit, taint, shown, taint.isWarnOnly() || !isStatic);
     return value.tainted(null);
   }
 
@@ -144,8 +144,8 @@ final class Fields {
     if (!field.flags().has(AccessFlag.FINAL) && isChanged(declaring, field) && !isInitializer) {
       visit.report(Rule.STATIC_STATE, "read of " + shown + ", which is not final", line, false);
     }
-    Nondeterminism lost = value.lost();
-    Value known = lost == null || DefaultZone.is(lost) ? value : value.lost(lost.named(shown));
+    Nondeterminism nondeterminism = value.nondeterminism();
+    Value known = nondeterminism == null || DefaultZone.is(nondeterminism) ? value : value.nondeterminism(nondeterminism.named(shown));
     return isObject && scan.services().isMutable(known.type()) ? known.held(shown) : known;
   }
 
@@ -193,16 +193,16 @@ final class Fields {
       visit.report(Rule.THREAD, "assignment to field " + name + ", which parallel branches share", line, true);
     } else if (isReplicated && !isConstructor && each != null) {
       visit.report(each, "assignment to " + shown + " for each element of " + each.source(), line);
-    } else if (isReplicated && value.lost() != null && value.lost().degree() != Degree.BAG) {
-      visit.report(value.lost(), "assignment to " + shown + " of what depends on " + value.lost().source(), line);
+    } else if (isReplicated && value.nondeterminism() != null && value.nondeterminism().degree() != Degree.BAG) {
+      visit.report(value.nondeterminism(), "assignment to " + shown + " of what depends on " + value.nondeterminism().source(), line);
     }
     if (field != null) {
       // Objects without a known constructor call come from JSON, which fills their fields.
       boolean isFromJson = isConstructor && visit.quiet() && visit.caller() != null && !visit.caller().quiet();
       Value kept = isFromJson ? value.tainted(null) : value;
-      Nondeterminism lost = kept.lost();
-      if (lost != null && !isInitializer && !isConstructor) {
-        kept = kept.lost(lost.warnOnly());
+      Nondeterminism nondeterminism = kept.nondeterminism();
+      if (nondeterminism != null && !isInitializer && !isConstructor) {
+        kept = kept.nondeterminism(nondeterminism.warnOnly());
       }
       put(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + name, kept);
     }
@@ -228,11 +228,11 @@ final class Fields {
    *
    * @param place the class and the field's name
    */
-  void spoil(String place, Nondeterminism lost) {
+  void spoil(String place, Nondeterminism nondeterminism) {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {
-      put(ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot), Value.ANY.lost(lost.warnOnly()));
+      put(ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot), Value.ANY.nondeterminism(nondeterminism.warnOnly()));
     }
   }
 }

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param line 0 if it is not known
  * @param what is called or done
  * @param path the callers that lead there from the workflow, the nearest first; empty if it is the workflow's own method
- * @param isRecent whether release 0.1.0 did not see it
+ * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not see it
  */
 public record Finding(
-    Rule rule, String owner, String method, String file, int line, String what, String path, boolean isRecent) {
+    Rule rule, String owner, String method, String file, int line, String what, String path, boolean isWarnOnly) {
 
   /** A finding in the workflow's own method. */
   public Finding(Rule rule, String owner, String method, String file, int line, String what) {
@@ -30,7 +30,7 @@ public record Finding(
 
   /** The same, as at most a warning at registration. */
   Finding warnOnly() {
-    return isRecent ? this : new Finding(rule, owner, method, file, line, what, path, true);
+    return isWarnOnly ? this : new Finding(rule, owner, method, file, line, what, path, true);
   }
 
   /** Of two calls that a value depends on, the one that is reported. */

@@ -93,7 +93,8 @@ final class Functions {
       return Outcome.UNKNOWN;
     }
     Visit there =
-        new Visit(scan, place.in, place.around, from, from.quiet(), from.allowed(), each, from.level(), from.recent() || place.quiet);
+        new Visit(
+            scan, place.in, place.around, from, from.quiet(), from.allowed(), each, from.level(), from.isWarnOnly() || place.quiet);
     Frame held = new Frame();
     Map<Integer, Integer> indexes = new LinkedHashMap<>();
     List<Value> known = new ArrayList<>();

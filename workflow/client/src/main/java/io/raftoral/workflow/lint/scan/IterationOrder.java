@@ -61,9 +61,9 @@ final class IterationOrder {
   private IterationOrder() {}
 
   /** What a value has lost, by what is known of it or by the class through which it is used. */
-  static @Nullable Nondeterminism lost(String owner, @Nullable Value value) {
-    if (value == null || value.lost() != null) {
-      return value == null ? null : value.lost();
+  static @Nullable Nondeterminism nondeterminism(String owner, @Nullable Value value) {
+    if (value == null || value.nondeterminism() != null) {
+      return value == null ? null : value.nondeterminism();
     }
     return HASHED.contains(owner) && !value.ordered()
         ? new Nondeterminism(Degree.BAG, MethodCall.shown(owner), false)
@@ -82,40 +82,40 @@ final class IterationOrder {
   /** What is known of a new object of the JDK. */
   static Value created(MethodCall call) {
     Value made = Value.ANY.typed(call.owner());
-    Nondeterminism copied = call.argument(0).lost();
+    Nondeterminism copied = call.argument(0).nondeterminism();
     if (HASHED.contains(call.owner())) {
-      return made.lost(new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
+      return made.nondeterminism(new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
     }
     if (SORTED.matcher(call.owner()).matches()) {
       boolean isByTies =
           call.descriptor().contains("Ljava/util/Comparator;")
               && call.arguments().stream().anyMatch(each -> each.known() == Known.Ties.TIES);
-      Value known = copied != null && copied.degree() == Degree.CHOICE ? made.lost(copied) : made.ordered(true);
+      Value known = copied != null && copied.degree() == Degree.CHOICE ? made.nondeterminism(copied) : made.ordered(true);
       return isByTies ? known.known(Known.Ties.TIES) : known;
     }
     if (IN_SEQUENCE.matcher(call.owner()).matches()) {
-      return copied == null ? made.ordered(true) : made.lost(atLeast(copied, Degree.SEQUENCE).warnOnly());
+      return copied == null ? made.ordered(true) : made.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
     }
     Nondeterminism zone = DefaultZone.made(call);
     if (zone != null) {
-      return made.lost(zone);
+      return made.nondeterminism(zone);
     }
     boolean isText = TEXTS.contains(call.owner());
-    return copied != null && (isText || copied.degree() == Degree.CHOICE) ? made.lost(copied.as(Degree.CHOICE)) : made;
+    return copied != null && (isText || copied.degree() == Degree.CHOICE) ? made.nondeterminism(copied.as(Degree.CHOICE)) : made;
   }
 
-  static Nondeterminism atLeast(Nondeterminism lost, Degree degree) {
-    return lost.degree().compareTo(degree) < 0 ? lost.as(degree) : lost;
+  static Nondeterminism atLeast(Nondeterminism nondeterminism, Degree degree) {
+    return nondeterminism.degree().compareTo(degree) < 0 ? nondeterminism.as(degree) : nondeterminism;
   }
 
   /** What a call's result has lost; null if it has an order, or needs none. */
   static @Nullable Nondeterminism result(MethodCall call) {
-    Nondeterminism lost = lost(call.owner(), call.receiver());
+    Nondeterminism nondeterminism = nondeterminism(call.owner(), call.receiver());
     if (call.owner().startsWith("java/util/stream/") && call.receiver() != null) {
-      return stream(call, lost);
+      return stream(call, nondeterminism);
     }
-    if (lost != null && !INDIFFERENT.matcher(call.name()).matches()) {
-      Nondeterminism kept = collection(call, lost);
+    if (nondeterminism != null && !INDIFFERENT.matcher(call.name()).matches()) {
+      Nondeterminism kept = collection(call, nondeterminism);
       if (kept != null) {
         return kept;
       }
@@ -124,49 +124,50 @@ final class IterationOrder {
     return made != null ? made : arguments(call);
   }
 
-  private static @Nullable Nondeterminism collection(MethodCall call, Nondeterminism lost) {
-    if (lost.degree() == Degree.CHOICE) {
-      return lost;
+  private static @Nullable Nondeterminism collection(MethodCall call, Nondeterminism nondeterminism) {
+    if (nondeterminism.degree() == Degree.CHOICE) {
+      return nondeterminism;
     }
-    if (DefaultZone.is(lost)) {
-      return DefaultZone.used(call, lost);
+    if (DefaultZone.is(nondeterminism)) {
+      return DefaultZone.used(call, nondeterminism);
     }
     if (VIEW.matcher(call.name()).matches()) {
-      return lost;
+      return nondeterminism;
     }
     return switch (call.name()) {
-      case "firstKey", "lastKey", "firstEntry", "lastEntry", "pollFirstEntry", "pollLastEntry" -> lost.as(Degree.CHOICE).warnOnly();
+      case "firstKey", "lastKey", "firstEntry", "lastEntry", "pollFirstEntry", "pollLastEntry" ->
+          nondeterminism.as(Degree.CHOICE).warnOnly();
       case "stream", "parallelStream", "toArray", "iterator", "listIterator", "spliterator", "elements", "keys" ->
-          lost.as(Degree.SEQUENCE);
+          nondeterminism.as(Degree.SEQUENCE);
       case "toString", "getFirst", "getLast", "removeFirst", "removeLast", "next", "nextElement", "element", "peek",
           "pop", "poll", "pollFirst", "pollLast", "first", "last", "findFirst" ->
-          lost.as(Degree.CHOICE);
+          nondeterminism.as(Degree.CHOICE);
       case "get", "remove" ->
-          lost.degree() == Degree.SEQUENCE && call.descriptor().startsWith("(I)") ? lost.as(Degree.CHOICE) : null;
+          nondeterminism.degree() == Degree.SEQUENCE && call.descriptor().startsWith("(I)") ? nondeterminism.as(Degree.CHOICE) : null;
       case "equals", "hashCode", "indexOf" ->
-          lost.degree() == Degree.SEQUENCE ? lost.as(Degree.CHOICE).warnOnly() : null;
+          nondeterminism.degree() == Degree.SEQUENCE ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
       default -> null;
     };
   }
 
-  private static @Nullable Nondeterminism stream(MethodCall call, @Nullable Nondeterminism lost) {
+  private static @Nullable Nondeterminism stream(MethodCall call, @Nullable Nondeterminism nondeterminism) {
     if (call.name().equals("collect")) {
-      return call.last().known() instanceof Known.Collects collector ? collector.of(lost) : lost;
+      return call.last().known() instanceof Known.Collects collector ? collector.of(nondeterminism) : nondeterminism;
     }
     boolean isRounded = call.owner().equals("java/util/stream/DoubleStream") && call.name().matches("sum|average");
-    if (lost == null || INDIFFERENT.matcher(call.name()).matches()) {
-      return lost != null && isRounded ? lost.as(Degree.CHOICE).warnOnly() : null;
+    if (nondeterminism == null || INDIFFERENT.matcher(call.name()).matches()) {
+      return nondeterminism != null && isRounded ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
     }
-    if (lost.degree() == Degree.CHOICE || STREAM_STEP.matcher(call.name()).matches()) {
-      return lost;
+    if (nondeterminism.degree() == Degree.CHOICE || STREAM_STEP.matcher(call.name()).matches()) {
+      return nondeterminism;
     }
     return switch (call.name()) {
       // Where equal ones may change places is known of some comparators alone.
-      case "sorted" -> call.last().known() == Known.Ties.TIES ? lost.warnOnly() : null;
-      case "max", "min" -> call.last().known() == Known.Ties.TIES ? lost.as(Degree.CHOICE).warnOnly() : null;
-      case "toList", "toArray", "iterator", "spliterator" -> lost;
-      case "reduce" -> commutes(call) ? null : lost.as(Degree.CHOICE);
-      default -> lost.as(Degree.CHOICE);
+      case "sorted" -> call.last().known() == Known.Ties.TIES ? nondeterminism.warnOnly() : null;
+      case "max", "min" -> call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
+      case "toList", "toArray", "iterator", "spliterator" -> nondeterminism;
+      case "reduce" -> commutes(call) ? null : nondeterminism.as(Degree.CHOICE);
+      default -> nondeterminism.as(Degree.CHOICE);
     };
   }
 
@@ -203,41 +204,41 @@ final class IterationOrder {
 
   /** What comes of what a method is given. */
   private static @Nullable Nondeterminism arguments(MethodCall call) {
-    Nondeterminism lost = null;
+    Nondeterminism nondeterminism = null;
     for (Value each : call.arguments()) {
-      lost = Nondeterminism.join(lost, each.lost());
+      nondeterminism = Nondeterminism.join(nondeterminism, each.nondeterminism());
     }
-    if (lost == null || call.returned().equals("V") || INDIFFERENT.matcher(call.name()).matches()) {
+    if (nondeterminism == null || call.returned().equals("V") || INDIFFERENT.matcher(call.name()).matches()) {
       return null;
     }
-    if (lost.degree() == Degree.CHOICE) {
-      return KEEPS.contains(call.name()) ? null : lost;
+    if (nondeterminism.degree() == Degree.CHOICE) {
+      return KEEPS.contains(call.name()) ? null : nondeterminism;
     }
     boolean isText = call.returned().equals("Ljava/lang/String;") || call.returned().equals("[B");
     if (call.owner().equals("java/util/Collections") && INDIFFERENT_OF_ALL.contains(call.name())) {
-      return call.last().known() == Known.Ties.TIES ? lost.as(Degree.CHOICE).warnOnly() : null;
+      return call.last().known() == Known.Ties.TIES ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
     }
     if (COLLECTIONS.matcher(call.owner()).matches() && !isText && call.returned().length() > 1) {
-      return lost.degree() == Degree.BAG && call.owner().equals("java/util/List")
-          ? lost.as(Degree.SEQUENCE).warnOnly()
-          : lost;
+      return nondeterminism.degree() == Degree.BAG && call.owner().equals("java/util/List")
+          ? nondeterminism.as(Degree.SEQUENCE).warnOnly()
+          : nondeterminism;
     }
     if (call.owner().startsWith("kotlin/collections/") && !isText) {
-      return extension(call, lost);
+      return extension(call, nondeterminism);
     }
     if (CallRules.isText(call)) {
-      return lost.as(Degree.CHOICE);
+      return nondeterminism.as(Degree.CHOICE);
     }
     boolean isPlatform = call.owner().startsWith("java/");
-    return isText ? isPlatform ? lost.as(Degree.CHOICE) : lost.as(Degree.CHOICE).warnOnly() : null;
+    return isText ? isPlatform ? nondeterminism.as(Degree.CHOICE) : nondeterminism.as(Degree.CHOICE).warnOnly() : null;
   }
 
   /** What Kotlin's functions make of a collection. */
-  private static @Nullable Nondeterminism extension(MethodCall call, Nondeterminism lost) {
+  private static @Nullable Nondeterminism extension(MethodCall call, Nondeterminism nondeterminism) {
     if (call.returned().equals("Ljava/util/List;")) {
-      return call.name().startsWith("sorted") ? null : atLeast(lost, Degree.SEQUENCE).warnOnly();
+      return call.name().startsWith("sorted") ? null : atLeast(nondeterminism, Degree.SEQUENCE).warnOnly();
     }
-    return call.name().matches("(first|last|elementAt).*") ? lost.as(Degree.CHOICE).warnOnly() : null;
+    return call.name().matches("(first|last|elementAt).*") ? nondeterminism.as(Degree.CHOICE).warnOnly() : null;
   }
 
   /** What a collector or comparator is known to do, or null. */
@@ -297,8 +298,9 @@ final class IterationOrder {
 
   /** A collector whose result is made into something else by a known method: a set into a list, in whichever order. */
   private static Known finished(Known.Collects collector, Known.@Nullable Lambda last) {
-    Nondeterminism lost = collector.result();
-    if (last == null || last.target().methodName().startsWith("lambda$") || lost == null || lost.degree() != Degree.BAG) {
+    Nondeterminism nondeterminism = collector.result();
+    if (last == null || last.target().methodName().startsWith("lambda$")
+        || nondeterminism == null || nondeterminism.degree() != Degree.BAG) {
       return collector;
     }
     String made =
@@ -306,7 +308,7 @@ final class IterationOrder {
             ? MethodScan.internal(last.target().owner())
             : last.target().lookupDescriptor().replaceAll(".*\\)L?|;$", "");
     return made.equals("java/util/List") || IN_SEQUENCE.matcher(made).matches()
-        ? new Known.Collects(lost.as(Degree.SEQUENCE).warnOnly(), true, null)
+        ? new Known.Collects(nondeterminism.as(Degree.SEQUENCE).warnOnly(), true, null)
         : collector;
   }
 }

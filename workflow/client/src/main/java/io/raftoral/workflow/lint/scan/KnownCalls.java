@@ -26,8 +26,8 @@ public final class KnownCalls {
     this.files = files;
   }
 
-  /** A rule that a call breaks; recent if release 0.1.0 did not know it. */
-  record Broken(Rule rule, boolean recent) {}
+  /** A rule that a call breaks; it only warns at registration if release 0.1.0 did not know it. */
+  record Broken(Rule rule, boolean isWarnOnly) {}
 
   private static final class Shipped {
     static final RuleFile FILE = read();

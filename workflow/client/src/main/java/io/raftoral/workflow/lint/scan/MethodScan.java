@@ -207,10 +207,10 @@ final class MethodScan {
         at.pop();
         Value array = at.pop();
         boolean isCount = isChanged() && loops.each() != null && calls.isOlder(origin, array);
-        Nondeterminism lost = array.lost();
+        Nondeterminism nondeterminism = array.nondeterminism();
         at.push(
             Value.known(load.typeKind().slotSize() == 2)
-                .lost(lost == null ? null : lost.as(Value.Degree.CHOICE))
+                .nondeterminism(nondeterminism == null ? null : nondeterminism.as(Value.Degree.CHOICE))
                 .given(array.given())
                 .at(isCount ? UnorderedLoops.COUNT : UnorderedLoops.isSettled(array.place()) ? "" : UnorderedLoops.ELEMENT));
       }
@@ -219,7 +219,7 @@ final class MethodScan {
       case OperatorInstruction operator -> operate(at, operator);
       case ConvertInstruction convert -> {
         Value from = at.pop();
-        Value to = Value.known(convert.toType().slotSize() == 2).lost(from.lost()).at(from.place());
+        Value to = Value.known(convert.toType().slotSize() == 2).nondeterminism(from.nondeterminism()).at(from.place());
         at.push(isRounded(convert.toType()) && !isRounded(convert.fromType()) ? to.known(Known.Whole.WHOLE) : to);
       }
       case TypeCheckInstruction check -> {
@@ -308,13 +308,15 @@ final class MethodScan {
     at.pop();
     Value array = at.pop();
     if (array.holder() != null) {
-      boolean isRecent = array.holder().equals(Services.SHARED);
-      visit.report(Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isRecent);
+      boolean isWarnOnly = array.holder().equals(Services.SHARED);
+      visit.report(Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isWarnOnly);
     }
     if (!at.isEmpty() && at.peek().equals(array) && array.type().startsWith("[")) {
       at.pop();
       Identity contents = visit.scan().identity(element);
-      Value filled = array.with(array.identity().join(contents)).lost(Nondeterminism.join(array.lost(), element.lost()));
+      Value filled =
+          array.with(array.identity().join(contents))
+              .nondeterminism(Nondeterminism.join(array.nondeterminism(), element.nondeterminism()));
       at.push(filled.at(UnorderedLoops.combine(array.place(), element.place(), ' ')).tainted(element.taint()));
     }
   }
@@ -359,10 +361,10 @@ final class MethodScan {
               default -> ' ';
             };
         boolean isSum = sign == '+' && isRounded(operator.typeKind());
-        Nondeterminism lost = Nondeterminism.join(left.lost(), right.lost());
+        Nondeterminism nondeterminism = Nondeterminism.join(left.nondeterminism(), right.nondeterminism());
         at.push(
             Value.known(!isComparison && operator.typeKind().slotSize() == 2)
-                .lost(isSum ? Nondeterminism.join(lost, loops.rounded(left, right)) : lost)
+                .nondeterminism(isSum ? Nondeterminism.join(nondeterminism, loops.rounded(left, right)) : nondeterminism)
                 .tainted(left.taint() == null ? right.taint() : left.taint())
                 .at(UnorderedLoops.combine(left.place(), right.place(), sign)));
       }
@@ -546,15 +548,16 @@ final class MethodScan {
     MethodCall call =
         new MethodCall(
             invoke.owner().asInternalName(), invoke.name().stringValue(), type.descriptorString(), receiver, arguments);
-    Nondeterminism lost = ITERATORS.contains(call.name()) ? IterationOrder.lost(call.owner(), receiver) : null;
-    if (receiver != null && lost != null && lost.degree() != Value.Degree.CHOICE && loops.enter(index, lost.from(place()))) {
+    Nondeterminism nondeterminism = ITERATORS.contains(call.name()) ? IterationOrder.nondeterminism(call.owner(), receiver) : null;
+    if (receiver != null && nondeterminism != null && nondeterminism.degree() != Value.Degree.CHOICE
+        && loops.enter(index, nondeterminism.from(place()))) {
       at.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
       return;
     }
-    if (receiver != null && receiver.known() == Known.Ties.TIES && receiver.lost() != null) {
+    if (receiver != null && receiver.known() == Known.Ties.TIES && receiver.nondeterminism() != null) {
       boolean isAsked = call.name().equals("isEmpty") || call.name().startsWith("poll");
       if (isAsked && !loops.isEmptied(origins.getFirst())) {
-        loops.empty(index, receiver.lost().from(place()), origins.getFirst());
+        loops.empty(index, receiver.nondeterminism().from(place()), origins.getFirst());
       }
       if (Nested.takes(call) && loops.isEmptied(origins.getFirst())) {
         at.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
@@ -593,7 +596,7 @@ final class MethodScan {
   }
 
   private Value located(Value value) {
-    return value.lost() == null ? value : value.from(place());
+    return value.nondeterminism() == null ? value : value.from(place());
   }
 
   private void dynamic(Frame at, InvokeDynamicInstruction dynamic) {

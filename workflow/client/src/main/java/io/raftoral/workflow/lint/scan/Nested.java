@@ -30,10 +30,10 @@ final class Nested {
 
   /** What a collection contains in which this was put, or null if that is nothing to remember. */
   static @Nullable Nondeterminism put(Value element) {
-    Nondeterminism lost = element.lost();
-    return lost == null || lost.degree() == Degree.CHOICE || DefaultZone.is(lost)
+    Nondeterminism nondeterminism = element.nondeterminism();
+    return nondeterminism == null || nondeterminism.degree() == Degree.CHOICE || DefaultZone.is(nondeterminism)
         ? element.inner()
-        : Nondeterminism.join(element.inner(), lost.warnOnly());
+        : Nondeterminism.join(element.inner(), nondeterminism.warnOnly());
   }
 
   /** What a call returns, with what is known of the collections in it. */
@@ -45,7 +45,7 @@ final class Nested {
       inner = Nondeterminism.join(inner, each.inner());
     }
     if (call.name().equals("collect") && call.last().known() instanceof Known.Collects collector) {
-      return known.containing(inner).containing(collector.inside(receiver == null ? null : receiver.lost()));
+      return known.containing(inner).containing(collector.inside(receiver == null ? null : receiver.nondeterminism()));
     }
     if (inner == null || OTHERS.matcher(call.name()).matches()) {
       return known;
@@ -55,15 +55,15 @@ final class Nested {
 
   /** A value that was taken out of a collection. */
   static Value taken(Value element, @Nullable Nondeterminism inner) {
-    return inner == null ? element : element.containing(inner).lost(Nondeterminism.join(element.lost(), inner));
+    return inner == null ? element : element.containing(inner).nondeterminism(Nondeterminism.join(element.nondeterminism(), inner));
   }
 
   /** After a cast: what came out of a collection may be none itself. */
   static Value cast(Value value) {
     boolean isCollection = value.type().matches("java/util/.*|java/lang/Iterable|\\[.*");
-    Nondeterminism lost = value.lost();
-    return value.inner() == null || lost == null || isCollection || lost.degree() == Degree.CHOICE
+    Nondeterminism nondeterminism = value.nondeterminism();
+    return value.inner() == null || nondeterminism == null || isCollection || nondeterminism.degree() == Degree.CHOICE
         ? value
-        : value.lost(null);
+        : value.nondeterminism(null);
   }
 }

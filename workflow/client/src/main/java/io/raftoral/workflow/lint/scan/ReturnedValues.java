@@ -41,20 +41,22 @@ final class ReturnedValues {
     if (call.name().equals("<init>")) {
       Nondeterminism inside = null;
       for (Value each : call.arguments()) {
-        Nondeterminism lost = each.lost();
-        inside = Nondeterminism.join(inside, lost == null || lost.degree() == Degree.BAG ? null : lost.as(Degree.CHOICE));
+        Nondeterminism nondeterminism = each.nondeterminism();
+        inside =
+            Nondeterminism.join(
+                inside, nondeterminism == null || nondeterminism.degree() == Degree.BAG ? null : nondeterminism.as(Degree.CHOICE));
       }
       return ClassIndex.isThrowable(call.owner())
           ? result
-          : result.lost(inside).with(scan.identityOfRecord(call)).at(place(call));
+          : result.nondeterminism(inside).with(scan.identityOfRecord(call)).at(place(call));
     }
     if (known.wide() != result.wide()) {
       return result;
     }
-    if (call.name().equals("toString") && call.receiver() != null && known.lost() == null) {
+    if (call.name().equals("toString") && call.receiver() != null && known.nondeterminism() == null) {
       // The compiler made it of a record's components.
       Nondeterminism text = text(call.receiver());
-      return result.lost(text == null ? null : text.warnOnly());
+      return result.nondeterminism(text == null ? null : text.warnOnly());
     }
     boolean isMoreExact = !known.type().isEmpty() && !scan.services().isConcrete(result.type());
     return (isMoreExact ? known : known.typed(result.type())).at(place(call));
@@ -81,10 +83,10 @@ final class ReturnedValues {
       Value same = call.argument(0);
       return same.type().isEmpty() ? same.typed(result.type()) : same;
     }
-    Value known = result.lost(IterationOrder.result(call)).known(IterationOrder.known(call));
+    Value known = result.nondeterminism(IterationOrder.result(call)).known(IterationOrder.known(call));
     for (Value each : CallRules.shown(call)) {
       boolean isList = !call.name().equals("valueOf") && each.type().startsWith("[");
-      known = known.lost(Nondeterminism.join(known.lost(), text(isList ? each.typed("") : each)));
+      known = known.nondeterminism(Nondeterminism.join(known.nondeterminism(), text(isList ? each.typed("") : each)));
     }
     if (call.returned().length() == 1) {
       return known;
@@ -102,9 +104,9 @@ final class ReturnedValues {
 
   /** What is random about the text of a value. */
   @Nullable Nondeterminism text(Value value) {
-    Nondeterminism lost = value.lost();
-    if (lost != null) {
-      return lost.as(Degree.CHOICE);
+    Nondeterminism nondeterminism = value.nondeterminism();
+    if (nondeterminism != null) {
+      return nondeterminism.as(Degree.CHOICE);
     }
     String reason = scan.identity(value).text();
     return reason.isEmpty()
@@ -118,7 +120,9 @@ final class ReturnedValues {
     String place = "";
     for (int i = 0; i < values.size(); i++) {
       Value value = typed(values.get(i), MethodScan.internal(type.parameterType(i)));
-      text = text.lost(Nondeterminism.join(text.lost(), text(value))).tainted(text.taint() == null ? value.taint() : text.taint());
+      text =
+          text.nondeterminism(Nondeterminism.join(text.nondeterminism(), text(value)))
+              .tainted(text.taint() == null ? value.taint() : text.taint());
       place = UnorderedLoops.combine(place, value.place(), ' ');
     }
     return text.at(loops.together(values, place));

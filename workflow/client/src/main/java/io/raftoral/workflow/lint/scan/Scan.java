@@ -453,17 +453,17 @@ public final class Scan {
    *
    * @param origin of what is random there, if it is known: who mends the first of its consequences mends them all
    */
-  void report(Visit visit, Rule rule, String what, int line, boolean isRecent, String origin) {
+  void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
     // What is wrong with a suppression is not suppressed by it.
     Suppressions.Cover cover = rule == Rule.SUPPRESSION ? Suppressions.Cover.NONE : Suppressions.of(visit, rule);
     if (cover == Suppressions.Cover.FULL) {
       return;
     }
-    Finding found = finding(visit, rule, what, line, visit.path(), isRecent || cover == Suppressions.Cover.FORMER);
+    Finding found = finding(visit, rule, what, line, visit.path(), isWarnOnly || cover == Suppressions.Cover.FORMER);
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
       findings.merge(found.place(), found, Scan::firmer);
-    } else if (first.isRecent() && !found.isRecent()) {
+    } else if (first.isWarnOnly() && !found.isWarnOnly()) {
       findings.remove(first.place());
       consequences.put(rule + origin, found);
       findings.put(found.place(), found);
@@ -474,29 +474,29 @@ public final class Scan {
   @Nullable Finding taint(Visit visit, KnownCalls.Broken broken, String what, int line) {
     return Suppressions.of(visit, broken.rule()) == Suppressions.Cover.FULL
         ? null
-        : finding(visit, broken.rule(), what, line, "", broken.recent());
+        : finding(visit, broken.rule(), what, line, "", broken.isWarnOnly());
   }
 
   /** Workflow code reads what depends on such a call: the call is what has to be mended. */
-  void report(Visit reader, Finding taint, String field, boolean isRecent) {
+  void report(Visit reader, Finding taint, String field, boolean isWarnOnly) {
     Suppressions.Cover cover = Suppressions.of(reader, taint.rule());
     if (cover != Suppressions.Cover.FULL) {
       String what = taint.what() + " for " + field;
-      boolean recent = isRecent || reader.recent() || cover == Suppressions.Cover.FORMER;
+      boolean warns = isWarnOnly || reader.isWarnOnly() || cover == Suppressions.Cover.FORMER;
       Finding found =
           new Finding(
-              taint.rule(), taint.owner(), taint.method(), taint.file(), taint.line(), what, reader.wholePath(), recent);
+              taint.rule(), taint.owner(), taint.method(), taint.file(), taint.line(), what, reader.wholePath(), warns);
       findings.merge(found.place(), found, Scan::firmer);
     }
   }
 
-  private static Finding finding(Visit visit, Rule rule, String what, int line, String path, boolean isRecent) {
+  private static Finding finding(Visit visit, Rule rule, String what, int line, String path, boolean isWarnOnly) {
     ClassModel owner = visit.in().owner();
     String file = owner.findAttribute(Attributes.sourceFile()).map(each -> each.sourceFile().stringValue()).orElse("");
-    return new Finding(rule, ClassIndex.name(owner), Suppressions.around(visit.in().method()), file, line, what, path, isRecent);
+    return new Finding(rule, ClassIndex.name(owner), Suppressions.around(visit.in().method()), file, line, what, path, isWarnOnly);
   }
 
   private static Finding firmer(Finding one, Finding other) {
-    return one.isRecent() && !other.isRecent() ? other : one;
+    return one.isWarnOnly() && !other.isWarnOnly() ? other : one;
   }
 }

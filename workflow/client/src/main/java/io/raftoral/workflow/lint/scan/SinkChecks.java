@@ -41,8 +41,8 @@ final class SinkChecks {
       boolean isUnknown = receiver.type().isEmpty() || receiver.type().equals("java/lang/Object");
       String reason = scan.identity(isUnknown ? receiver.typed(call.owner()) : receiver).hash();
       if (!reason.isEmpty()) {
-        boolean isRecent = reason.contains(" in ") || isReference && !isUnknown;
-        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, isRecent);
+        boolean isWarnOnly = reason.contains(" in ") || isReference && !isUnknown;
+        visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, isWarnOnly);
       }
     }
     boolean isOfArguments =
@@ -99,9 +99,9 @@ final class SinkChecks {
       return;
     }
     for (Value argument : call.arguments()) {
-      Nondeterminism lost = argument.lost();
-      if (lost != null && lost.degree() != Degree.BAG) {
-        visit.report(lost, call.shown() + " with what depends on " + lost.source(), line);
+      Nondeterminism nondeterminism = argument.nondeterminism();
+      if (nondeterminism != null && nondeterminism.degree() != Degree.BAG) {
+        visit.report(nondeterminism, call.shown() + " with what depends on " + nondeterminism.source(), line);
         return;
       }
     }
@@ -109,9 +109,9 @@ final class SinkChecks {
 
   /** A decision depends on a value. */
   void decide(Value value, int line) {
-    Nondeterminism lost = value.lost();
-    if (lost != null && lost.degree() == Degree.CHOICE) {
-      visit.report(lost, "decision that depends on " + lost.source(), line);
+    Nondeterminism nondeterminism = value.nondeterminism();
+    if (nondeterminism != null && nondeterminism.degree() == Degree.CHOICE) {
+      visit.report(nondeterminism, "decision that depends on " + nondeterminism.source(), line);
     }
   }
 
@@ -119,10 +119,10 @@ final class SinkChecks {
   Value returned(Value value, int line) {
     Nondeterminism each = loops.each();
     boolean isElement = !UnorderedLoops.isSettled(value.place()) && !(value.known() instanceof Known.Constant);
-    Value known = each != null && loops.isInside() && isElement ? value.lost(each.as(Degree.CHOICE)) : value;
-    Nondeterminism lost = known.lost();
-    if (visit.caller() == null && lost != null && lost.degree() != Degree.BAG) {
-      visit.report(lost, "result that depends on " + lost.source(), line);
+    Value known = each != null && loops.isInside() && isElement ? value.nondeterminism(each.as(Degree.CHOICE)) : value;
+    Nondeterminism nondeterminism = known.nondeterminism();
+    if (visit.caller() == null && nondeterminism != null && nondeterminism.degree() != Degree.BAG) {
+      visit.report(nondeterminism, "result that depends on " + nondeterminism.source(), line);
     }
     return known;
   }

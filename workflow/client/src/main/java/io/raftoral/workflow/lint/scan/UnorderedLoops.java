@@ -62,7 +62,8 @@ final class UnorderedLoops {
    * @param counters variables that it increments, and does nothing else to
    * @param emptied the origin of the collection from which it takes one element after the other; -1 if it only looks at them
    */
-  private record Loop(int end, Nondeterminism lost, Set<Integer> carried, Set<Integer> own, Set<Integer> counters, int emptied) {}
+  private record Loop(
+      int end, Nondeterminism nondeterminism, Set<Integer> carried, Set<Integer> own, Set<Integer> counters, int emptied) {}
 
   /**
    * Begins a method.
@@ -83,7 +84,7 @@ final class UnorderedLoops {
 
   /** What the code that is looked at runs for each element of, or null. */
   @Nullable Nondeterminism each() {
-    return loops.isEmpty() ? around : loops.getLast().lost;
+    return loops.isEmpty() ? around : loops.getLast().nondeterminism;
   }
 
   /** Whether a return leaves a loop before its end. */
@@ -92,12 +93,12 @@ final class UnorderedLoops {
   }
 
   /** Enters the loop that javac writes after this call of {@code iterator()}; false if there is none. */
-  boolean enter(int index, Nondeterminism lost) {
+  boolean enter(int index, Nondeterminism nondeterminism) {
     int end = end(index);
     if (end <= index) {
       return false;
     }
-    enter(index + 2, end, lost, -1);
+    enter(index + 2, end, nondeterminism, -1);
     return true;
   }
 
@@ -107,14 +108,14 @@ final class UnorderedLoops {
    *
    * @param origin of the collection
    */
-  void empty(int index, Nondeterminism lost, int origin) {
+  void empty(int index, Nondeterminism nondeterminism, int origin) {
     for (int i = index + 1; i < code.size(); i++) {
       switch (code.get(i)) {
         case LabelTarget _, LineNumber _, StackInstruction _, StoreInstruction _, TypeCheckInstruction _ -> {}
         case BranchInstruction branch when branch.opcode() == Opcode.IFNE || branch.opcode() == Opcode.IFNULL -> {
           int end = label(branch.target());
           if (end > index && isRepeated(index, end)) {
-            enter(index + 1, end, lost, origin);
+            enter(index + 1, end, nondeterminism, origin);
           }
           return;
         }
@@ -140,7 +141,7 @@ final class UnorderedLoops {
     return loops.stream().anyMatch(each -> each.emptied != -1 && each.emptied == origin);
   }
 
-  private void enter(int begin, int end, Nondeterminism lost, int emptied) {
+  private void enter(int begin, int end, Nondeterminism nondeterminism, int emptied) {
     Set<Integer> read = new HashSet<>();
     Set<Integer> assigned = new HashSet<>();
     Set<Integer> carried = new HashSet<>();
@@ -168,7 +169,7 @@ final class UnorderedLoops {
     assigned.stream().filter(read::contains).forEach(carried::add);
     carried.stream().filter(read::contains).forEach(slot -> running.add("v" + slot));
     assigned.removeAll(carried);
-    loops.addLast(new Loop(end, lost, carried, assigned, counters, emptied));
+    loops.addLast(new Loop(end, nondeterminism, carried, assigned, counters, emptied));
   }
 
   /** Where the loop ends: {@code iterator; store i; again: load i; hasNext; ifeq end}. */
@@ -244,7 +245,7 @@ final class UnorderedLoops {
     boolean isCompared = compared.contains(place);
     return isSame != isCompared
         ? value.at("")
-        : value.at("").lost(each.as(Degree.CHOICE));
+        : value.at("").nondeterminism(each.as(Degree.CHOICE));
   }
 
   /** Whether a collection in this variable lives longer than a round. */

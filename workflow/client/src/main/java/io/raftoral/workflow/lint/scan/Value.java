@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param wide whether it is a long or a double, which instructions of the stack count twice
  * @param type its class with slashes, or an array's descriptor; empty if it is not known
  * @param ordered whether it is a collection with an order of its own, whatever the type of its variable
- * @param lost what is random about it because something had no order
+ * @param nondeterminism what is random about it because something had no order
  * @param inner the same of the collections that it contains
  * @param holder the static field that holds it
  * @param given the type as which the workflow's constructor was given it, if it is no value
@@ -27,7 +27,7 @@ record Value(
     boolean wide,
     String type,
     boolean ordered,
-    @Nullable Nondeterminism lost,
+    @Nullable Nondeterminism nondeterminism,
     @Nullable Nondeterminism inner,
     @Nullable String holder,
     @Nullable String given,
@@ -53,27 +53,27 @@ record Value(
    * @param rule the one that is broken then: most often the order that was lost
    * @param source of the randomness: "HashSet", "Set.of()"
    * @param origin the method and line where that is, of whose consequences one is reported; empty if it is not known
-   * @param recent whether release 0.1.0 did not follow it so far
+   * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not follow it so far
    */
-  record Nondeterminism(Rule rule, Degree degree, String source, String origin, boolean recent) {
-    Nondeterminism(Degree degree, String source, boolean recent) {
-      this(Rule.UNORDERED, degree, source, "", recent);
+  record Nondeterminism(Rule rule, Degree degree, String source, String origin, boolean isWarnOnly) {
+    Nondeterminism(Degree degree, String source, boolean isWarnOnly) {
+      this(Rule.UNORDERED, degree, source, "", isWarnOnly);
     }
 
     Nondeterminism from(String place) {
-      return origin.isEmpty() ? new Nondeterminism(rule, degree, source, place, recent) : this;
+      return origin.isEmpty() ? new Nondeterminism(rule, degree, source, place, isWarnOnly) : this;
     }
 
     Nondeterminism named(String other) {
-      return new Nondeterminism(rule, degree, other, origin, recent);
+      return new Nondeterminism(rule, degree, other, origin, isWarnOnly);
     }
 
     Nondeterminism as(Degree other) {
-      return degree == other ? this : new Nondeterminism(rule, other, source, origin, recent);
+      return degree == other ? this : new Nondeterminism(rule, other, source, origin, isWarnOnly);
     }
 
     Nondeterminism warnOnly() {
-      return recent ? this : new Nondeterminism(rule, degree, source, origin, true);
+      return isWarnOnly ? this : new Nondeterminism(rule, degree, source, origin, true);
     }
 
     static @Nullable Nondeterminism join(@Nullable Nondeterminism one, @Nullable Nondeterminism other) {
@@ -140,8 +140,8 @@ record Value(
 
       /** The same for the collections in it. */
       @Nullable Nondeterminism inside(@Nullable Nondeterminism elements) {
-        Nondeterminism lost = inner == null ? null : inner.of(elements);
-        return lost == null ? null : lost.warnOnly();
+        Nondeterminism nondeterminism = inner == null ? null : inner.of(elements);
+        return nondeterminism == null ? null : nondeterminism.warnOnly();
       }
     }
 
@@ -173,15 +173,15 @@ record Value(
   Value typed(String name) {
     return name.equals(type)
         ? this
-        : new Value(wide, name, ordered, lost, inner, holder, given, taint, known, identity, place, common);
+        : new Value(wide, name, ordered, nondeterminism, inner, holder, given, taint, known, identity, place, common);
   }
 
   Value ordered(boolean is) {
-    return new Value(wide, type, is, is ? null : lost, inner, holder, given, taint, known, identity, place, common);
+    return new Value(wide, type, is, is ? null : nondeterminism, inner, holder, given, taint, known, identity, place, common);
   }
 
-  Value lost(@Nullable Nondeterminism now) {
-    return Objects.equals(now, lost)
+  Value nondeterminism(@Nullable Nondeterminism now) {
+    return Objects.equals(now, nondeterminism)
         ? this
         : new Value(wide, type, ordered && now == null, now, inner, holder, given, taint, known, identity, place, common);
   }
@@ -191,49 +191,51 @@ record Value(
     Nondeterminism all = Nondeterminism.join(inner, more);
     return Objects.equals(all, inner)
         ? this
-        : new Value(wide, type, ordered, lost, all, holder, given, taint, known, identity, place, common);
+        : new Value(wide, type, ordered, nondeterminism, all, holder, given, taint, known, identity, place, common);
   }
 
   Value held(@Nullable String by) {
-    return new Value(wide, type, ordered, lost, inner, by, given, taint, known, identity, place, common);
+    return new Value(wide, type, ordered, nondeterminism, inner, by, given, taint, known, identity, place, common);
   }
 
   Value given(@Nullable String as) {
-    return new Value(wide, type, ordered, lost, inner, holder, as, taint, known, identity, place, common);
+    return new Value(wide, type, ordered, nondeterminism, inner, holder, as, taint, known, identity, place, common);
   }
 
   Value tainted(@Nullable Finding by) {
-    return Objects.equals(by, taint) ? this : new Value(wide, type, ordered, lost, inner, holder, given, by, known, identity, place, common);
+    return Objects.equals(by, taint)
+        ? this
+        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, by, known, identity, place, common);
   }
 
   Value known(@Nullable Known now) {
-    return new Value(wide, type, ordered, lost, inner, holder, given, taint, now, identity, place, common);
+    return new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, now, identity, place, common);
   }
 
   Value with(Identity contents) {
     return contents.equals(identity)
         ? this
-        : new Value(wide, type, ordered, lost, inner, holder, given, taint, known, contents, place, common);
+        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, contents, place, common);
   }
 
   Value at(String now) {
     return now.equals(place)
         ? this
-        : new Value(wide, type, ordered, lost, inner, holder, given, taint, known, identity, now, common);
+        : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, identity, now, common);
   }
 
   Value shared() {
-    return common ? this : new Value(wide, type, ordered, lost, inner, holder, given, taint, known, identity, place, true);
+    return common ? this : new Value(wide, type, ordered, nondeterminism, inner, holder, given, taint, known, identity, place, true);
   }
 
   /** The same, with the place where something random came into it, unless that is known. */
   Value from(String place) {
-    return lost == null ? this : lost(lost.from(place));
+    return nondeterminism == null ? this : nondeterminism(nondeterminism.from(place));
   }
 
   /** Whether all of it depends on an order that was lost. */
   boolean isChosen() {
-    return lost != null && lost.degree == Degree.CHOICE;
+    return nondeterminism != null && nondeterminism.degree == Degree.CHOICE;
   }
 
   /** The lambda that it is, or null. */
@@ -253,7 +255,7 @@ record Value(
         wide || other.wide,
         type.equals(other.type) || isOtherNull ? type : isNull ? other.type : "",
         isNull ? other.ordered : isOtherNull ? ordered : ordered && other.ordered,
-        Nondeterminism.join(lost, other.lost),
+        Nondeterminism.join(nondeterminism, other.nondeterminism),
         Nondeterminism.join(inner, other.inner),
         holder == null ? other.holder : holder,
         given == null ? other.given : given,
@@ -271,7 +273,7 @@ record Value(
     return there.equals(place) && !isPlainKnown
         ? this
         : new Value(
-            wide, type, ordered, lost, inner, holder, given, taint, isPlainKnown ? null : known, identity,
+            wide, type, ordered, nondeterminism, inner, holder, given, taint, isPlainKnown ? null : known, identity,
             there, common);
   }
 }

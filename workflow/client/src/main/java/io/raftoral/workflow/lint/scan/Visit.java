@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param allowed ids of rules that a caller answers for; a star for all of them
  * @param each what it is called for each element of, in no order; null if it is not
  * @param level the question for a log level that decides whether it is called; null if none does
- * @param recent whether release 0.1.0 would not have come here
+ * @param isWarnOnly whether findings are at most warnings at registration, since release 0.1.0 would not have come here
  */
 record Visit(
     Scan scan,
@@ -29,7 +29,7 @@ record Visit(
     Set<String> allowed,
     @Nullable Nondeterminism each,
     @Nullable String level,
-    boolean recent) {
+    boolean isWarnOnly) {
 
   /** Callers that a message names at most. */
   private static final int SHOWN_CALLERS = 4;
@@ -79,16 +79,16 @@ record Visit(
   }
 
   /** A rule is broken. */
-  void report(Rule rule, String what, int line, boolean isRecent) {
+  void report(Rule rule, String what, int line, boolean isWarnOnly) {
     if (!quiet) {
-      scan.report(this, rule, what, line, isRecent || recent, "");
+      scan.report(this, rule, what, line, isWarnOnly || this.isWarnOnly, "");
     }
   }
 
   /** Something random has consequences. */
-  void report(Nondeterminism lost, String what, int line) {
+  void report(Nondeterminism nondeterminism, String what, int line) {
     if (!quiet) {
-      scan.report(this, lost.rule(), what, line, lost.recent() || recent, lost.origin());
+      scan.report(this, nondeterminism.rule(), what, line, nondeterminism.isWarnOnly() || isWarnOnly, nondeterminism.origin());
     }
   }
 }

@@ -75,7 +75,7 @@ class TeamWorkflowsTest {
       Programs.assertCompiles(Programs.compile(classes, Programs.read(file.getKey() + ".txt"), List.of("-proc:none")));
       for (String name : file.getValue()) {
         Programs.scan(classes, name).stream()
-            .filter(each -> LintPolicy.DEFAULT.atRegistration(each.rule(), each.isRecent()) == Severity.ERROR)
+            .filter(each -> LintPolicy.DEFAULT.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR)
             .forEach(each -> refused.add(name + ": " + each));
       }
     }
