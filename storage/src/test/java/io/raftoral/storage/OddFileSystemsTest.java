@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.proto.Directories;
-import io.raftoral.storage.rocksdb.DiskLogStore;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.storage.testing.OddFileSystem;
 import java.io.IOException;

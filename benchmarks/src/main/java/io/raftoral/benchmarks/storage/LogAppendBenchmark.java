@@ -7,7 +7,7 @@ import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.storage.LogLayout;
-import io.raftoral.storage.rocksdb.DiskLogStore;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -22,7 +22,7 @@ import java.util.concurrent.Executors;
  * that is cut short leaves the store as it was, and the next one that opens it begins again: what lies beside the database
  * counts for nothing under {@link LogFormat#PLAIN}, and is emptied.
  */
-final class LogBackends {
+public final class LogBackends {
   private final Path directory;
   private final String name;
   private final LogStoreOptions options;
@@ -30,7 +30,7 @@ final class LogBackends {
   /** Whether there must be a store. */
   private final boolean created;
 
-  /** False: calls durable what the disk was not asked about, see {@link DiskLogStore#openWithoutSync}. */
+  /** False: calls durable what the disk was not asked about; for measuring alone. */
   private final boolean syncing;
 
   LogBackends(Path directory, String name, LogStoreOptions options, boolean created, boolean syncing) {
@@ -41,7 +41,29 @@ final class LogBackends {
     this.syncing = syncing;
   }
 
-  LogBackend open(LogLayout type) {
+  /**
+   * The backends of the log in {@code directory}.
+   *
+   * @param syncing false for a log that never waits for the disk
+   * @throws StorageException if there was a log once, and its files are not whole
+   */
+  public static LogBackends in(Path directory, LogStoreOptions options, boolean syncing) {
+    String name = "log store " + directory;
+    return new LogBackends(directory, name, options, new RocksFiles(directory, name).created(), syncing);
+  }
+
+  /** Whether there was a log before it was opened. */
+  public boolean created() {
+    return created;
+  }
+
+  /** From now on a missing log is damage, and not a first start. */
+  public void markCreated() {
+    new RocksFiles(directory, name).markCreated();
+  }
+
+  /** Opens the log in this layout; the caller closes it. */
+  public LogBackend open(LogLayout type) {
     RocksLibrary.load();
     NewestWal.require(directory, name);
     return switch (type) {

@@ -1,7 +1,7 @@
 package io.raftoral.storage.rocksdb;
 
 /**
- * What a {@link DiskLogStore} may use. All sizes in bytes.
+ * What a log store may use. All sizes in bytes.
  *
  * @param writeBufferBytes size of one in-memory table, of which there are two at most; entries that do not fit into the
  *     write-ahead log go through them
@@ -10,10 +10,10 @@ package io.raftoral.storage.rocksdb;
  * @param tailCacheBytes newest entries of each group that are kept on the heap for followers and for applying
  * @param maxBatchBytes what is written with one sync at most (a single call's writes are never split)
  */
-record LogStoreOptions(long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
+public record LogStoreOptions(long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
 
   /** For a small service: at most 44 MiB outside the heap and 16 MiB on it for each group. */
-  static final LogStoreOptions DEFAULTS =
+  public static final LogStoreOptions DEFAULTS =
       new LogStoreOptions(16L << 20, 256L << 20, 16L << 20, 8 << 20);
 
   /** Files of the write-ahead log, as long as they are neither too small nor too large for that. */

@@ -1,4 +1,7 @@
-/** The stores on RocksDB. The only package of the project that may depend on RocksDB. */
+/**
+ * What is kept in RocksDB: the state, and the tables under a log of either layout ({@code LogBackends}). The only package of the
+ * project that may depend on RocksDB.
+ */
 @NullMarked
 package io.raftoral.storage.rocksdb;
 

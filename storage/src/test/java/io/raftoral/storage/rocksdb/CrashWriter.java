@@ -8,6 +8,7 @@ import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.LogModel;
 import io.raftoral.storage.StateStore;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

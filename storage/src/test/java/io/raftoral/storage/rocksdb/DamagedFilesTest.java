@@ -15,6 +15,7 @@ import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogRecords;
 import io.raftoral.storage.table.RawBatch;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package io.raftoral.storage.rocksdb;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.LogStoreContract;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;

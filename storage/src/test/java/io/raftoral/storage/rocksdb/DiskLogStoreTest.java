@@ -15,6 +15,7 @@ import io.raftoral.storage.Answer;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.LogModel;
 import io.raftoral.storage.StorageException;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.log.StoredLogs;
 import java.io.IOException;

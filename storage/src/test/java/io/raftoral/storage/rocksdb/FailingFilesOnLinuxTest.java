@@ -16,6 +16,7 @@ import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

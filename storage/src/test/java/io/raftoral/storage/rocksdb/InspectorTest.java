@@ -16,6 +16,7 @@ import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StateStore.Batch;
 import io.raftoral.storage.StorageException;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.table.RawBatch;
 import io.raftoral.storage.table.RawBatch.Family;

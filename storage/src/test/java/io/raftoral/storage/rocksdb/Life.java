@@ -6,6 +6,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.LogModel;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.storage.Answer;
 import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogFormat;
 import io.raftoral.storage.log.TableBackend;
 import io.raftoral.storage.table.RawBatch.Family;

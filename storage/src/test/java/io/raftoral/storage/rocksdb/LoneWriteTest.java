@@ -16,6 +16,7 @@ import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;

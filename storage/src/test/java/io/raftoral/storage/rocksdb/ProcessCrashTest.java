@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.disk.DiskLogStore;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;

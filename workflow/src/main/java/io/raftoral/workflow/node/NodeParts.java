@@ -13,7 +13,7 @@ import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
-import io.raftoral.storage.rocksdb.DiskLogStore;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.RequestChannel;

@@ -10,7 +10,7 @@ import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
-import io.raftoral.storage.rocksdb.DiskLogStore;
+import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;

@@ -1,4 +1,4 @@
-package io.raftoral.storage.rocksdb;
+package io.raftoral.storage.disk;
 
 import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.raft.driver.LogStore;
@@ -8,6 +8,8 @@ import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.log.GroupCommitLog;
 import io.raftoral.storage.log.LogBackend;
 import io.raftoral.storage.log.LogStats;
+import io.raftoral.storage.rocksdb.LogBackends;
+import io.raftoral.storage.rocksdb.LogStoreOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -82,7 +84,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /** For tests, with bounds so small, perhaps, that they matter. */
-  static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options) {
+  public static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options) {
     return open(directory, type, options, UnaryOperator.identity(), true);
   }
 
@@ -91,18 +93,16 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    *
    * @param disk may put something that fails between the store and its files
    */
-  static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
+  public static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
     return open(directory, type, options, disk, true);
   }
 
   private static DiskLogStore open(
       Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk, boolean syncing) {
-    String name = "log store " + directory;
-    RocksFiles files = new RocksFiles(directory, name);
-    boolean created = files.created();
-    LogBackend backend = new LogBackends(directory, name, options, created, syncing).open(type);
+    LogBackends files = LogBackends.in(directory, options, syncing);
+    LogBackend backend = files.open(type);
     try {
-      DiskLogStore store = new DiskLogStore(backend, disk, directory.toString(), !created, options);
+      DiskLogStore store = new DiskLogStore(backend, disk, directory.toString(), !files.created(), options);
       files.markCreated();
       store.worker.start();
       return store;
