@@ -2,7 +2,6 @@ package io.raftoral.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.raft.driver.Proposals.RoundPace;
 import org.junit.jupiter.api.Test;
 
 class RoundPaceTest {
@@ -13,6 +12,12 @@ class RoundPaceTest {
   /** A host whose clock stands still. */
   private static final class Clock implements DriverHost {
     private long nanos = -3;
+    private long wakesWithinNanos;
+
+    @Override
+    public void wakeWithin(long atMost) {
+      wakesWithinNanos = atMost;
+    }
 
     @Override
     public void wake() {}
@@ -32,7 +37,7 @@ class RoundPaceTest {
   /** Entries that took so long, one after the other. */
   private void rounds(long writeNanos, long roundNanos) {
     for (int i = 0; i < 100; i++) {
-      pace.proposed(++index);
+      pace.proposed(++index, 1);
       clock.nanos += writeNanos;
       pace.written(index);
       clock.nanos += roundNanos - writeNanos;
@@ -42,46 +47,119 @@ class RoundPaceTest {
 
   @Test
   void holdsNothingBeforeAnythingWasMeasured() {
-    pace.proposed(1);
-    assertThat(pace.holds()).isFalse();
+    pace.proposed(1, 1);
+    assertThat(pace.holds(1)).isFalse();
   }
 
   @Test
   void holdsCommandsUntilTheRoundIsOverWhereItIsMostlyTheDisk() {
     rounds(200_000, 300_000);
-    assertThat(pace.holds()).isFalse();
-    pace.proposed(index + 2);
-    assertThat(pace.holds()).isTrue();
+    assertThat(pace.holds(1)).isFalse();
+    pace.proposed(index + 2, 1);
+    assertThat(pace.holds(1)).isTrue();
+    clock.nanos += 300_000;
     pace.ended(index + 1);
-    assertThat(pace.holds()).isTrue();
+    assertThat(pace.holds(1)).isTrue();
     pace.ended(index + 2);
-    assertThat(pace.holds()).isFalse();
+    assertThat(pace.holds(1)).isFalse();
   }
 
   @Test
   void holdsNothingWhereTheNetworkTakesLongerThanTheDisk() {
     rounds(200_000, 1_000_000);
-    pace.proposed(index + 1);
-    assertThat(pace.holds()).isFalse();
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isFalse();
   }
 
   @Test
   void adjustsWhenTheDiskBecomesFaster() {
     rounds(5_000_000, 5_200_000);
     rounds(100_000, 300_000);
-    pace.proposed(index + 1);
-    assertThat(pace.holds()).isFalse();
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isFalse();
   }
 
   @Test
   void waitsForNoEntryOfAnEarlierTerm() {
     rounds(200_000, 300_000);
-    pace.proposed(index + 1000);
+    pace.proposed(index + 1000, 1);
     pace.reset();
-    assertThat(pace.holds()).isFalse();
+    assertThat(pace.holds(1)).isFalse();
     pace.ended(index + 1);
     rounds(200_000, 300_000);
-    pace.proposed(index + 1);
-    assertThat(pace.holds()).isTrue();
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isTrue();
+  }
+
+  @Test
+  void takesRoundsThatWaitForBusyProcessorsForNoSlowNetwork() {
+    rounds(200_000, 300_000);
+    rounds(200_000, 2_000_000);
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isTrue();
+  }
+
+  @Test
+  void forgetsTheQuickestRoundWhenTheMajorityHasMovedAway() {
+    rounds(200_000, 300_000);
+    for (long end = index + 2 * RoundPace.WINDOW_ROUNDS; index < end; ) {
+      rounds(200_000, 20_000_000);
+    }
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isFalse();
+  }
+
+  /** Rounds could take 0.3 ms and take {@code roundNanos}; one of them is just over. */
+  private void endRoundUnderLoad(long roundNanos, int commands, int meanwhile) {
+    rounds(200_000, 300_000);
+    rounds(200_000, roundNanos);
+    pace.proposed(++index, commands);
+    if (meanwhile > 0) {
+      assertThat(pace.holds(meanwhile)).isTrue();
+    }
+    clock.nanos += roundNanos;
+    pace.ended(index);
+  }
+
+  @Test
+  void underLoadTheNextRoundBeginsAsMuchLaterAsRoundsHaveWaited() {
+    endRoundUnderLoad(2_000_000, 10, 3);
+    assertThat(pace.holds(3)).isTrue();
+    assertThat(clock.wakesWithinNanos).isBetween(1_690_000L, 1_700_000L);
+    clock.nanos += clock.wakesWithinNanos;
+    assertThat(pace.holds(3)).isFalse();
+  }
+
+  @Test
+  void thePauseHasABound() {
+    endRoundUnderLoad(1_000_000_000, 10, 3);
+    assertThat(pace.holds(3)).isTrue();
+    assertThat(clock.wakesWithinNanos).isEqualTo(RoundPace.MAX_PAUSE_NANOS);
+  }
+
+  @Test
+  void thePauseEndsWhenAllWhoWaitedAreBack() {
+    endRoundUnderLoad(2_000_000, 10, 3);
+    assertThat(pace.holds(12)).isTrue();
+    assertThat(pace.holds(13)).isFalse();
+  }
+
+  @Test
+  void thePauseEndsWhenThereAreEnoughForARound() {
+    endRoundUnderLoad(2_000_000, 500, 3);
+    assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS - 1)).isTrue();
+    assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS)).isFalse();
+  }
+
+  @Test
+  void aLoneClientNeverPauses() {
+    endRoundUnderLoad(2_000_000, 2, 0);
+    assertThat(pace.holds(1)).isFalse();
+  }
+
+  @Test
+  void nobodyPausesWhileRoundsAreNearlyAsQuickAsTheyCanBe() {
+    endRoundUnderLoad(500_000, 10, 3);
+    assertThat(pace.holds(3)).isFalse();
   }
 }

@@ -59,14 +59,20 @@ class WorkflowSimulationTest {
     assertThat(handedOver.hash()).isEqualTo(scheduled.hash());
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {3, 4})
-  void runsGoOnUnderTheirVersionWhileNodesAreUpgradedAndNewOnesTakeTheNext(long seed) {
-    RunResult result = Simulation.run(PlanGenerator.generate(seed, Profile.UPGRADE, 3), Trace.full());
-    assertThat(result.violation()).isNull();
-    List<String> ends =
-        result.trace().stream().map(line -> String.valueOf(line.subject())).filter(s -> s.contains("has ended")).toList();
-    assertThat(ends).anyMatch(end -> end.contains("of version 1 ")).anyMatch(end -> end.contains("of version 2 "));
+  @Test
+  void runsGoOnUnderTheirVersionWhileNodesAreUpgradedAndNewOnesTakeTheNext() {
+    int withBothVersions = 0;
+    // With some seeds all runs have begun before the last node is upgraded.
+    for (long seed = 3; seed <= 8; seed++) {
+      RunResult result = Simulation.run(PlanGenerator.generate(seed, Profile.UPGRADE, 3), Trace.full());
+      assertThat(result.violation()).as("seed %d", seed).isNull();
+      List<String> ends =
+          result.trace().stream().map(line -> String.valueOf(line.subject())).filter(s -> s.contains("has ended")).toList();
+      if (ends.stream().anyMatch(end -> end.contains("of version 1 ")) && ends.stream().anyMatch(end -> end.contains("of version 2 "))) {
+        withBothVersions++;
+      }
+    }
+    assertThat(withBothVersions).isGreaterThanOrEqualTo(2);
   }
 
   @Test
