@@ -35,7 +35,6 @@ final class Branch {
   private final BranchPath path;
   private final @Nullable Branch parent;
   private final BranchJournal journal;
-  private final OutcomeQueue outcomes;
   private final BranchScope scope;
   private final EffectSlot effects;
 
@@ -116,9 +115,8 @@ final class Branch {
     this.path = path;
     this.parent = parent;
     long startedMs = host.info().startedMs();
-    outcomes = new OutcomeQueue(services, host.info(), this);
     long begunMs = parent == null ? startedMs : parent.journal.filledMs();
-    journal = new BranchJournal(this, host, services, outcomes, head, emptyBase, begunMs);
+    journal = new BranchJournal(this, host, services, head, emptyBase, begunMs);
     scope =
         new BranchScope(
             this, host, services, parent == null ? null : parent.scope, parent == null ? startedMs : parent.scope.latestMs);
@@ -144,11 +142,6 @@ final class Branch {
 
   BranchJournal journal() {
     return journal;
-  }
-
-  /** What its thread has produced, once it acts. */
-  OutcomeQueue outcomes() {
-    return outcomes;
   }
 
   BranchScope scope() {
@@ -236,9 +229,9 @@ final class Branch {
   Outcome await(Operation operation, Waiting waiting) {
     scope.checkMayBegin(operation);
     asked = operation;
-    Outcome come = journal.await(operation, waiting);
+    Outcome arrived = journal.await(operation, waiting);
     asked = null;
-    return scope.passed(come);
+    return scope.passed(arrived);
   }
 
   /**
@@ -299,7 +292,7 @@ final class Branch {
   }
 
   private void parks(boolean idle, long untilMs) {
-    outcomes.sendLingering();
+    journal.sendLingering();
     parked = true;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
     if (idle) {
@@ -362,7 +355,7 @@ final class Branch {
   /** Sends an outcome that has waited for another one. */
   void sendLingering() {
     try (ShortLock _ = host.hold()) {
-      outcomes.sendLingering();
+      journal.sendLingering();
     }
   }
 
@@ -410,14 +403,14 @@ final class Branch {
 
   /** Ends the thread at its next operation. */
   void die() {
-    outcomes.drop();
+    journal.drop();
     effects.die();
     wakeUp();
   }
 
   /** Own outcomes of these positions were applied. */
   void confirmed(long first, long last) {
-    outcomes.confirmed(first, last);
+    journal.confirmed(first, last);
     if (over) {
       tellParent();
     }
@@ -426,7 +419,7 @@ final class Branch {
   /** The own intent was applied. */
   void intentHeld(long position) {
     effects.intentHeld();
-    outcomes.applied(position);
+    journal.applied(position);
   }
 
   /** The thread's effect has reported progress. */

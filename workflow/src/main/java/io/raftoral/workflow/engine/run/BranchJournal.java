@@ -1,13 +1,21 @@
 package io.raftoral.workflow.engine.run;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.owners.CommandRelay;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.CommandCodec;
 import io.raftoral.workflow.engine.state.Outcome;
+import io.raftoral.workflow.engine.state.Outcome.Author;
 import io.raftoral.workflow.engine.state.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunHead.BranchHead;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +24,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The thread takes outcomes from the journal. Where that ends it waits, until there is more or until this node is active. In
  * that moment it <em>begins to act</em>: its base is fixed, and it reads nothing more from the journal; what it finds there from now
- * on confirms it or ends the incarnation. What it produces goes through an {@link OutcomeQueue}.
+ * on confirms it or ends the incarnation.
  *
- * <p>The newest applied entries are handed to the thread in memory; one that is further behind reads the store.
+ * <p><b>To follow.</b> The newest applied entries are handed to the thread in memory; one that is further behind reads the store.
+ *
+ * <p><b>To append.</b> Batching follows Nagle: what is produced while nothing is in flight goes out at once; while something is,
+ * outcomes gather and go out together when it is applied, when there are many, or when the thread has to wait. So a lone assignment
+ * is not delayed, and a busy workflow fills its entries, without a timer. Only the outcome of an effect {@linkplain Lingering waits
+ * for a moment} for the next one, which is mostly there at once.
+ *
+ * <p><b>In flight.</b> A proposal that is refused because the leader has too much to do is sent again after a while, if nothing was
+ * sent after it: to the journal that is the same as having waited in a queue. Otherwise a refusal is the end of the incarnation.
  */
 final class BranchJournal {
   /** Says that no version was marked. */
@@ -33,18 +49,35 @@ final class BranchJournal {
   /** How many entries are read from the store at a time. */
   static final int READ_AHEAD = 256;
 
+  /** Outcomes that are sent although something is in flight. */
+  static final int MAX_BATCH = 256;
+
+  /** Bytes of outcomes that are sent although something is in flight. */
+  static final int MAX_BATCH_BYTES = 64 << 10;
+
+  /** Outcomes that may be produced ahead of what is applied. */
+  static final int MAX_AHEAD = 4 * MAX_BATCH;
+
+  /** Bytes of outcomes that may be produced ahead of what is applied; a single larger one is let through. */
+  static final int MAX_AHEAD_BYTES = 4 * MAX_BATCH_BYTES;
+
+  /**
+   * The longest wait before a refused proposal is sent again, in milliseconds. The leader gets through what it had too much of
+   * in a few hundred; if everybody waited for longer, it would have nothing to do.
+   */
+  private static final long MAX_BACKOFF_MS = 160;
+
   /** The thread goes on from what it has just done itself. */
   private static final long JUST_NOW = -1;
 
   private final Branch branch;
   private final RunHost host;
   private final RunServices services;
-  private final OutcomeQueue outcomes;
 
   /** The base while nothing was read: that of a branch which this very incarnation has forked is not in the journal. */
   private final long emptyBase;
 
-  // Guarded by the run's lock.
+  // What was applied. Guarded by the run's lock.
 
   private BranchHead head;
 
@@ -52,6 +85,43 @@ final class BranchJournal {
   private final ArrayDeque<JournalEntry> tail = new ArrayDeque<>(1);
 
   private long tailBytes;
+
+  // What the thread has produced; nothing as long as it only follows. Guarded by the run's lock.
+
+  /** Who computes the outcomes; null until the branch acts. */
+  private @Nullable Author author;
+
+  /** The last position that was read from the applied journal. */
+  private long base;
+
+  /** The last position that has an outcome, and the last one that is known to be applied as this incarnation's own. */
+  private long produced;
+
+  private long confirmed;
+
+  /** When the oldest outcome was produced that is not confirmed, as {@link OutcomeOrder} knows it. */
+  private long oldestUnconfirmed = OutcomeOrder.NONE;
+
+  private List<ByteString> gathered = new ArrayList<>();
+  private long gatheredFrom;
+  private int gatheredBytes;
+
+  /** When the first of what has gathered was produced, in the order of all branches. */
+  private long gatheredSince = OutcomeOrder.NONE;
+
+  /** Proposals of which it is not known yet what became of them, in the order of sending. */
+  private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(1);
+
+  private int inFlightBytes;
+
+  /** Whether what has gathered waits for the next outcome only. */
+  private boolean lingers;
+
+  /** Whether the only proposal in flight was refused and waits to be sent again: nothing may overtake it. */
+  private boolean stalled;
+
+  /** How often it was refused. */
+  private int refusals;
 
   // The thread's own.
 
@@ -73,12 +143,10 @@ final class BranchJournal {
    * @param head where the branch stands
    * @param begunMs when the branch began, on the group's clock
    */
-  BranchJournal(
-      Branch branch, RunHost host, RunServices services, OutcomeQueue outcomes, BranchHead head, long emptyBase, long begunMs) {
+  BranchJournal(Branch branch, RunHost host, RunServices services, BranchHead head, long emptyBase, long begunMs) {
     this.branch = branch;
     this.host = host;
     this.services = services;
-    this.outcomes = outcomes;
     this.head = head;
     this.emptyBase = emptyBase;
     filledMs = begunMs;
@@ -135,25 +203,25 @@ final class BranchJournal {
       if (isRecorded(false)) {
         return pass(operation);
       }
-      Outcome come = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
-      if (come == null) {
+      Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
+      if (arrived == null) {
         outputCommit();
         String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
-        come = cancel == null ? waiting.poll() : new Outcome.Cancelled(cancel);
+        arrived = cancel == null ? waiting.poll() : new Outcome.Cancelled(cancel);
       }
-      if (come == null) {
+      if (arrived == null) {
         sleep(waiting, seen);
-      } else if (beginsToActAtOnce() && isMine(come)) {
-        produce(come);
+      } else if (beginsToActAtOnce() && isMine(arrived)) {
+        produce(arrived);
         // A child's result comes sealed from the state.
-        return opened(come);
+        return opened(arrived);
       }
     }
   }
 
   /** A signal is received by one branch only. */
-  private boolean isMine(Outcome come) {
-    return !(come instanceof Outcome.Received received) || branch.incarnation().tryClaim(received.entry().sequence());
+  private boolean isMine(Outcome arrived) {
+    return !(arrived instanceof Outcome.Received received) || branch.incarnation().tryClaim(received.entry().sequence());
   }
 
   private void sleep(Branch.Waiting waiting, long seen) {
@@ -254,19 +322,19 @@ final class BranchJournal {
       // What became of an effect that runs at most once is nobody's guess if it is lost.
       boolean held = head.intent() != null && head.next() == position + 1;
       // In this order, a stack overflow anywhere below leaves the thread with what it has.
-      outcomes.add(encoded);
+      add(encoded);
       filledMs = JUST_NOW;
       position++;
       branch.incarnation().passedOne();
       if (outcome instanceof Outcome.EffectDone && !held) {
-        outcomes.linger();
+        linger();
       } else {
-        outcomes.flushIfDue();
+        flushIfDue();
       }
-      full = outcomes.full();
+      full = full();
     }
     if (full) {
-      branch.until(outcomes::makesRoom);
+      branch.until(this::makesRoom);
     }
     branch.moves();
   }
@@ -276,7 +344,7 @@ final class BranchJournal {
    * branch, was accepted and applied as its own. That the positions are filled would not be enough.
    */
   void outputCommit() {
-    OutcomeQueue.Order order;
+    OutcomeOrder order;
     long moment;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
@@ -285,7 +353,7 @@ final class BranchJournal {
         return;
       }
       moment = order.next();
-      outcomes.flush();
+      flush();
     }
     branch.until(() -> order.committedBefore(moment, branch));
   }
@@ -312,7 +380,7 @@ final class BranchJournal {
     return present == null ? null : present.signalType(signal);
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock
+  // -------------------------------------------------------------------------------- under the run's lock: what was applied
 
   BranchHead head() {
     return head;
@@ -386,7 +454,10 @@ final class BranchJournal {
   private boolean beginsToAct() {
     boolean may = mayAct();
     if (may && !hasActed()) {
-      outcomes.begin(branch.incarnation().startActing(), position, position == 0 ? emptyBase : position);
+      author = branch.incarnation().startActing();
+      base = position == 0 ? emptyBase : position;
+      produced = position;
+      confirmed = position;
     }
     return may;
   }
@@ -400,6 +471,280 @@ final class BranchJournal {
 
   /** Whether the thread acts: it reads no more from the journal. */
   boolean hasActed() {
-    return outcomes.hasBegun();
+    return author != null;
+  }
+
+  // -------------------------------------------------------------------------------- under the run's lock: to append
+
+  /** Who computes the outcomes. */
+  Author author() {
+    if (author == null) {
+      throw new IllegalStateException("a thread that has not begun to act has no outcomes of its own");
+    }
+    return author;
+  }
+
+  private OutcomeOrder order() {
+    return branch.incarnation().order();
+  }
+
+  /**
+   * Whether the outcome before {@code position} is this incarnation's own. Once that has committed, nobody else has come there
+   * before.
+   */
+  boolean continuesOwn(long position) {
+    return base < position - 1;
+  }
+
+  /** Takes the outcome of the next position; sends nothing yet. */
+  void add(byte[] outcome) {
+    if (gathered.isEmpty()) {
+      gatheredFrom = produced + 1;
+      gatheredSince = order().next();
+    }
+    gathered.add(UnsafeByteOperations.unsafeWrap(outcome));
+    gatheredBytes += outcome.length;
+    produced++;
+  }
+
+  /** Sends what has gathered, if it is time to. */
+  private void flushIfDue() {
+    if (inFlight.isEmpty() || gathered.size() >= MAX_BATCH || gatheredBytes >= MAX_BATCH_BYTES) {
+      flush();
+    }
+    reindex();
+  }
+
+  /** Sends what has gathered with the next outcome, when the thread has to wait, or in a moment. */
+  private void linger() {
+    if (inFlight.isEmpty() && gathered.size() == 1) {
+      lingers = true;
+      services.lingering().add(branch);
+      reindex();
+    } else {
+      flushIfDue();
+    }
+  }
+
+  /** Sends what lingers. */
+  void sendLingering() {
+    if (lingers) {
+      flush();
+    }
+  }
+
+  /** Sends what has gathered. While the leader is overloaded, nothing is sent after what it has refused. */
+  void flush() {
+    lingers = false;
+    if (gathered.isEmpty() || held()) {
+      return;
+    }
+    byte[] command =
+        CommandCodec.encode(
+            new Command.Checkpoint(
+                services.clock().nowMs(),
+                host.info().run(),
+                host.info().slot(),
+                branch.path(),
+                author(),
+                base,
+                gatheredFrom,
+                gathered));
+    Proposal proposal = new Proposal(command, gatheredFrom, gatheredBytes, gatheredSince);
+    gathered = new ArrayList<>();
+    gatheredBytes = 0;
+    gatheredSince = OutcomeOrder.NONE;
+    propose(proposal);
+  }
+
+  /**
+   * Sends an intent for {@code position}, after all outcomes before it.
+   *
+   * @return false if it cannot be sent now; the thread is woken when it can
+   */
+  boolean intent(long position) {
+    flush();
+    if (held()) {
+      return false;
+    }
+    propose(
+        new Proposal(
+            CommandCodec.encode(
+                new Command.Intent(
+                    services.clock().nowMs(), host.info().run(), host.info().slot(), branch.path(), author(), base, position)),
+            position,
+            0,
+            OutcomeOrder.NONE));
+    return true;
+  }
+
+  private boolean held() {
+    return stalled || refusals > 0 && !inFlight.isEmpty();
+  }
+
+  private void propose(Proposal proposal) {
+    inFlight.addLast(proposal);
+    inFlightBytes += proposal.bytes;
+    services.proposer().proposeAsOwner(proposal.command, proposal);
+  }
+
+  /** Whether the thread has run so far ahead that it has to wait. */
+  private boolean full() {
+    return produced - confirmed >= MAX_AHEAD || inFlightBytes + gatheredBytes >= MAX_AHEAD_BYTES;
+  }
+
+  /** Whether there is room for more; if not, sends what may make some. */
+  private boolean makesRoom() {
+    if (!full()) {
+      return true;
+    }
+    flush();
+    return false;
+  }
+
+  // -------------------------------------------------------------------------------- under the run's lock: what is in flight
+
+  /** Own outcomes of these positions were applied: the next ones can go. */
+  void confirmed(long first, long last) {
+    confirmed = last;
+    applied(first);
+    flush();
+    reindex();
+  }
+
+  private void reindex() {
+    long oldest = oldest();
+    if (oldest != oldestUnconfirmed) {
+      order().changed(branch, oldestUnconfirmed, oldest);
+      oldestUnconfirmed = oldest;
+    }
+  }
+
+  /** Whether everything up to {@code position} is confirmed. */
+  boolean isConfirmed(long position) {
+    return position <= confirmed;
+  }
+
+  /** Whether everything that was produced is confirmed. */
+  boolean allConfirmed() {
+    return produced == confirmed;
+  }
+
+  /** The proposal that began at {@code position} was applied, accepted or not. */
+  void applied(long position) {
+    for (Proposal proposal : inFlight) {
+      if (proposal.position == position) {
+        forget(proposal);
+        break;
+      }
+    }
+    refusals = 0;
+  }
+
+  private void forget(Proposal proposal) {
+    if (inFlight.remove(proposal)) {
+      inFlightBytes -= proposal.bytes;
+    }
+  }
+
+  /** When the oldest outcome was produced that is not known to be applied; {@link OutcomeOrder#NONE} if there is none. */
+  private long oldest() {
+    for (Proposal proposal : inFlight) {
+      if (proposal.since != OutcomeOrder.NONE) {
+        return proposal.since;
+      }
+    }
+    return gatheredSince;
+  }
+
+  /** Whether it is known of every proposal what became of it. */
+  boolean resolved() {
+    return inFlight.isEmpty();
+  }
+
+  /** Forgets what has not been sent, and what waits to be sent again. */
+  void drop() {
+    lingers = false;
+    gathered = new ArrayList<>();
+    gatheredBytes = 0;
+    gatheredSince = OutcomeOrder.NONE;
+    if (stalled) {
+      stalled = false;
+      inFlight.clear();
+      inFlightBytes = 0;
+    }
+  }
+
+  /**
+   * Keeps a refused proposal, to be sent again.
+   *
+   * @return false if that would let it be overtaken, or would not help
+   */
+  private boolean keep(Proposal proposal, ProposalResult.Reason reason) {
+    long backoffMs = Math.min(MAX_BACKOFF_MS, services.backoffMs(refusals));
+    if (reason == ProposalResult.Reason.OVERLOADED) {
+      services.proposer().overloaded(backoffMs);
+    }
+    boolean passing =
+        reason == ProposalResult.Reason.OVERLOADED || reason == ProposalResult.Reason.TRANSFERRING;
+    if (!passing || inFlight.size() != 1 || inFlight.peekFirst() != proposal) {
+      return false;
+    }
+    stalled = true;
+    refusals++;
+    services.runtime().schedule(backoffMs, () -> branch.incarnation().resend(branch, proposal));
+    return true;
+  }
+
+  /** Sends a proposal again that was kept. */
+  void resend(Proposal proposal) {
+    if (stalled && inFlight.peekFirst() == proposal) {
+      stalled = false;
+      services.proposer().proposeAsOwner(proposal.command.clone(), proposal);
+    }
+  }
+
+  /**
+   * A proposal was refused; nothing was appended.
+   *
+   * @param alive whether the incarnation has a use for it
+   * @return whether the incarnation can go on
+   */
+  boolean refused(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
+    if (alive && keep(proposal, reason)) {
+      return true;
+    }
+    forget(proposal);
+    return false;
+  }
+
+  /** One command in flight. */
+  final class Proposal implements CommandRelay.Lasting {
+    private final byte[] command;
+    private final long position;
+    private final int bytes;
+    private final long since;
+
+    Proposal(byte[] command, long position, int bytes, long since) {
+      this.command = command;
+      this.position = position;
+      this.bytes = bytes;
+      this.since = since;
+    }
+
+    @Override
+    public void appended(long term, long index) {
+      // Whether it commits is seen by applying. What another owner has overtaken is rejected by the fence.
+    }
+
+    @Override
+    public boolean isWanted() {
+      return branch.incarnation().isAlive() && services.ownership().epoch(host.info().ownerSlot()) == author().epoch();
+    }
+
+    @Override
+    public void refused(ProposalResult.Reason reason, long leader) {
+      branch.incarnation().refused(branch, this, reason);
+    }
   }
 }

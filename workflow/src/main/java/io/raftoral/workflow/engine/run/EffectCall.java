@@ -414,7 +414,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       RunHost host = branch.incarnation().host();
       while (true) {
         long seen = host.changes();
-        boolean handles = unhandled == null && !branch.scope().journalIsFull();
+        boolean handles = !signals.isEmpty() && unhandled == null && !branch.scope().journalIsFull();
         InboxEntry entry = handles ? context.signals().claim(signals) : null;
         if (entry != null) {
           Outcome.Received received = context.signals().taken(entry, context.signals().handledAs(entry));
@@ -599,7 +599,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               progress,
               context.workflowType(),
               context.headers(),
-              number > 1 || !branch.outcomes().continuesOwn(position),
+              number > 1 || !branch.journal().continuesOwn(position),
               counting);
       if (cancellable) {
         begins();

@@ -142,14 +142,14 @@ final class EffectSlot {
           yield true;
         }
         long next = branch.journal().position() + 1;
-        if (!services.lease().parts(branch) && services.lease().admitsOnce(branch) && branch.outcomes().intent(next)) {
+        if (!services.lease().parts(branch) && services.lease().admitsOnce(branch) && branch.journal().intent(next)) {
           right = Right.PROPOSED;
           rightAt = next;
         }
         yield false;
       }
       case PROPOSED -> false;
-      case HELD -> branch.outcomes().allConfirmed();
+      case HELD -> branch.journal().allConfirmed();
       case USED -> true;
     };
   }
@@ -258,7 +258,7 @@ final class EffectSlot {
   /** On whose behalf this thread acts: the epoch of the run's slot, or the leader's term where there are no owners. */
   long epoch() {
     try (ShortLock _ = host.hold()) {
-      return branch.outcomes().author().epoch();
+      return branch.journal().author().epoch();
     }
   }
 
@@ -284,12 +284,12 @@ final class EffectSlot {
 
   /** Whether an effect that runs at most once has begun here, and only this node could know what became of it. */
   boolean owesOutcome() {
-    return !branch.outcomes().isConfirmed(rightAt);
+    return !branch.journal().isConfirmed(rightAt);
   }
 
   /** Whether an effect would be lost or repeated if another process went on from the journal as it is. */
   boolean isUnderWay() {
-    return running != null || owesOutcome() || !branch.outcomes().isConfirmed(lastAt);
+    return running != null || owesOutcome() || !branch.journal().isConfirmed(lastAt);
   }
 
   /** What the effect that is to begin waits for; null if none does. */
@@ -378,8 +378,8 @@ final class EffectSlot {
       if (effect.beside == null) {
         // The branch's thread does not come back: another one takes its place, and finds the outcome in the journal.
         if (effect.timedOut && effect.late != null) {
-          branch.outcomes().add(effect.late.get().encode());
-          branch.outcomes().flush();
+          branch.journal().add(effect.late.get().encode());
+          branch.journal().flush();
         }
         host.discardAndRebuild("an effect does not end");
       } else {

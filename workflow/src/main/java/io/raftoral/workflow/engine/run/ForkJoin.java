@@ -238,7 +238,7 @@ final class ForkJoin {
     try (ShortLock _ = host.hold()) {
       for (int i = 0; i < tasks.size(); i++) {
         Task<T> task = tasks.get(i);
-        if (!task.branch.isFinished() || !task.branch.outcomes().allConfirmed()) {
+        if (!task.branch.isFinished() || !task.branch.journal().allConfirmed()) {
           all = false;
         } else if (join == Outcome.Join.RACE || task.failed() == (join == Outcome.Join.ALL)) {
           return new Outcome.Joined(i);

@@ -52,7 +52,7 @@ final class Incarnation {
 
   // Guarded by the run's lock.
   private int openSagas;
-  private OutcomeQueue.@Nullable Order order;
+  private @Nullable OutcomeOrder order;
   private final TreeMap<BranchPath, Branch> branches = new TreeMap<>();
   private @Nullable Author author;
 
@@ -184,9 +184,9 @@ final class Incarnation {
   }
 
   /** A proposal was refused; called on the driver's thread. */
-  void refused(OutcomeQueue queue, OutcomeQueue.Proposal proposal, ProposalResult.Reason reason) {
+  void refused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
-      if (queue.refused(proposal, reason, death == null)) {
+      if (branch.journal().refused(proposal, reason, death == null)) {
         return;
       }
       if (death != null) {
@@ -198,10 +198,10 @@ final class Incarnation {
   }
 
   /** Sends a proposal again that was refused for want of capacity. */
-  void resend(Branch branch, OutcomeQueue queue, OutcomeQueue.Proposal proposal) {
+  void resend(Branch branch, BranchJournal.Proposal proposal) {
     try (ShortLock _ = host.hold()) {
       if (death == null) {
-        queue.resend(proposal);
+        branch.journal().resend(proposal);
         branch.wakeUp();
       }
     }
@@ -229,16 +229,16 @@ final class Incarnation {
 
   /** Branches that are over and joined need not be kept. */
   void forget(Branch branch) {
-    if (branch.isFinished() && branch.outcomes().resolved()) {
+    if (branch.isFinished() && branch.journal().resolved()) {
       branches.remove(branch.path());
     }
   }
 
   /** In which order its outcomes were produced. A passive one has none. */
-  OutcomeQueue.Order order() {
-    OutcomeQueue.Order present = order;
+  OutcomeOrder order() {
+    OutcomeOrder present = order;
     if (present == null) {
-      present = new OutcomeQueue.Order();
+      present = new OutcomeOrder();
       order = present;
     }
     return present;
@@ -308,7 +308,7 @@ final class Incarnation {
   void applied(BranchPath path, long position) {
     Branch branch = branches.get(path);
     if (branch != null) {
-      branch.outcomes().applied(position);
+      branch.journal().applied(position);
     }
   }
 
@@ -358,7 +358,7 @@ final class Incarnation {
 
   /** Whether it is known of every proposal what became of it. */
   boolean resolved() {
-    return branches.values().stream().allMatch(branch -> branch.outcomes().resolved());
+    return branches.values().stream().allMatch(branch -> branch.journal().resolved());
   }
 
   /** Whether an effect that runs at most once is under way, its outcome included. */

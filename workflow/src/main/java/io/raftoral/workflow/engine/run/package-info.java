@@ -7,8 +7,7 @@
  * <pre>
  *   Variable        encodes the value
  *   Branch          the thread: asks its journal for the outcome, and produces one if there is none
- *   BranchJournal   passes the next recorded outcome; or, where this node is active, adds one
- *   OutcomeQueue    gathers outcomes, and keeps them until they are applied
+ *   BranchJournal   passes the next recorded outcome; or, where this node is active, adds one and keeps it until it is applied
  *   Proposer        proposes them to the group
  *     … the log, and the applier of engine.state …
  *   Runs            finds the RunHost of what was applied

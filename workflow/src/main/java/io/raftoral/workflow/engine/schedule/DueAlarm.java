@@ -88,16 +88,16 @@ public final class DueAlarm<K> {
       return;
     }
     long nowMs = clock.nowMs();
-    List<K> come = new ArrayList<>();
+    List<K> dueNow = new ArrayList<>();
     for (Map.Entry<K, Long> each : due.entrySet()) {
-      if (each.getValue() <= nowMs && come.size() < MAX_TOLD) {
-        come.add(each.getKey());
+      if (each.getValue() <= nowMs && dueNow.size() < MAX_TOLD) {
+        dueNow.add(each.getKey());
         // Until it has answered, or if the command is lost.
         each.setValue(nowMs + AGAIN_MS);
       }
     }
-    if (!come.isEmpty()) {
-      proposer.propose(told.at(nowMs, come));
+    if (!dueNow.isEmpty()) {
+      proposer.propose(told.at(nowMs, dueNow));
     }
     due.values().forEach(this::ringBy);
   }
