@@ -64,8 +64,11 @@ final class RocksTuning implements AutoCloseable {
   private static final long VALUE_FILE_BYTES = 64L << 20;
   private static final double BLOOM_BITS_PER_KEY = 10;
 
-  /** Keys that have so many bytes in common, such as those of a run's journal, are mostly written in ascending order. */
-  private static final int ORDERED_PREFIX_BYTES = 20;
+  /**
+   * Keys that have so many bytes in common, group and slot, are written near one another: all of a run, and its journal in ascending
+   * order. With a longer prefix RocksDB would remember a place for each run, at more cost than a short one saves.
+   */
+  private static final int ORDERED_PREFIX_BYTES = 10;
 
   /** The file with which it is tried whether the page cache can be passed by. */
   static final String DIRECT_IO_PROBE = "direct-io.probe";
