@@ -151,7 +151,7 @@ public final class EngineViews {
 
   /** Whether this node has applied the start of a run of this id. */
   public boolean exists(String id) {
-    return reader.info(id) != null;
+    return reader.has(id);
   }
 
   /** A run in full, null if this node knows none of this id. */

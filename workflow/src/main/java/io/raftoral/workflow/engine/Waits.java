@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +81,9 @@ public final class Waits {
   public CompletableFuture<RunEnd> end(String id, long run) {
     // Registered before looking, here as below: what is applied in between is seen by one of the two.
     CompletableFuture<RunEnd> future = ends.add(new End(id, run));
-    lookForEnd(id);
+    if (run == Request.AwaitEnd.ANY || !reader.isOpen(id, run)) {
+      lookForEnd(id);
+    }
     return alive(ends, future);
   }
 
@@ -154,7 +157,7 @@ public final class Waits {
 
   /** The run is over, and does not go on as another one: what it has not answered stays without one. */
   private void over(String id) {
-    updates.fail(new Update(id, ""), new Update(id + '\0', ""), Commands.ended(id));
+    updates.fail(new Update(id, ""), new Update(id + '\0', ""), () -> Commands.ended(id));
   }
 
   void appliedUpTo(long index) {
@@ -244,8 +247,8 @@ public final class Waits {
     }
 
     /** Tells all who wait for something from {@code from} to {@code to}, which is not included, that it will not come. */
-    void fail(K from, K to, RaftoralException why) {
-      take(from, to).forEach(waiter -> waiter.completeExceptionally(why));
+    void fail(K from, K to, Supplier<RaftoralException> why) {
+      take(from, to).forEach(waiter -> waiter.completeExceptionally(why.get()));
     }
 
     /** Fails all who wait: the node stops. */

@@ -116,7 +116,7 @@ public final class WorkflowEngine implements StateMachine {
     this.listener = listener;
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
-    reader = new StateReader(keys, store);
+    reader = applier.reader();
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels());

@@ -33,6 +33,40 @@ class SignalsTest extends Scenarios {
   }
 
   @Test
+  void aSignalThatNobodyWantsYetStaysWhileManyLaterOnesAreReceived() {
+    TestCluster three =
+        started(
+            (context, input) -> {
+              StringBuilder seen = new StringBuilder();
+              for (int i = 0; i < 8; i++) {
+                seen.append(context.receive("often", String.class));
+              }
+              return seen + context.receive("early", String.class) + context.poll("early", String.class).orElse("-");
+            });
+    send(three, "early", "e", "x", false);
+    for (int i = 0; i < 8; i++) {
+      send(three, "often", "r" + i, "" + i, false);
+    }
+    assertThat(three.describe(2, "w").result()).isEqualTo("\"01234567x-\"");
+  }
+
+  @Test
+  void aRunThatContinuesAnotherFindsItsSignalsAtTheFirstLook() {
+    TestCluster three =
+        started(
+            (context, input) -> {
+              if ("again".equals(input)) {
+                return context.poll("left", String.class).orElse("nothing");
+              }
+              context.receive("go", String.class);
+              return context.continueAsNew("again");
+            });
+    send(three, "left", "r1", "over", false);
+    send(three, "go", "r2", "", false);
+    assertThat(three.describe(2, "w").result()).isEqualTo("\"over\"");
+  }
+
+  @Test
   void receiveWithATimeoutAndPollSayThatNothingCame() {
     everywhere(
         (context, input) -> {

@@ -45,6 +45,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   private volatile Map<Long, NodeTypes> nodes = Map.of();
   private volatile List<Long> members = List.of();
+  private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
 
@@ -71,6 +72,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> all = new TreeMap<>();
     said.forEach(node -> all.put(node.node(), node));
     nodes = all;
+    findLimitedTypes();
   }
 
   /** A node has said what it can run. */
@@ -78,6 +80,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> all = new TreeMap<>(nodes);
     all.put(node.node(), node);
     nodes = all;
+    findLimitedTypes();
   }
 
   /** The members of the group are these now. */
@@ -92,6 +95,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .flatMap(List::stream)
             .distinct()
             .toList();
+    findLimitedTypes();
   }
 
   /** The group has this format. */
@@ -180,8 +184,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   @Override
   public List<TypeVersion> limitedTypes() {
-    List<Long> present = members;
-    return TypeNeeds.limited(nodes.values().stream().filter(node -> present.contains(node.node())).toList());
+    return limitedTypes;
+  }
+
+  private void findLimitedTypes() {
+    limitedTypes = TypeNeeds.limited(nodes.values().stream().filter(node -> members.contains(node.node())).toList());
   }
 
   /** What is wrong with a run for which nobody acts. */

@@ -535,8 +535,18 @@ final class RunContext implements RunOfFormat {
       throw new IllegalArgumentException(
           what + " name must have 1 to " + MAX_NAME_CHARS + " characters, but has " + name.length());
     }
-    if (!StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
+    if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
       throw new IllegalArgumentException(what + " name \"" + name + "\" holds half of a surrogate pair");
     }
+  }
+
+  /** Hardly any name has, and each step has its name checked. */
+  private static boolean hasSurrogates(String name) {
+    for (int i = 0; i < name.length(); i++) {
+      if (Character.isSurrogate(name.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 }

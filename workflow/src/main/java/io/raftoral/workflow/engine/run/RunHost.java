@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Outcome.Author;
+import io.raftoral.workflow.engine.state.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunHead.BranchHead;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rule <b>Active</b>: "this node is active" and "the journal lacks this position" are read from one applied state.
  * Both are kept here under one lock, the run's; the apply thread takes it to publish what it has applied, and to flip
- * the role. It guards everything in this class, and what the incarnation and its queue say is guarded.
+ * the role. It guards everything in this class, and what the incarnation and its journals say is guarded.
  */
 final class RunHost {
   private final ShortLock lock = ShortLock.first();
@@ -55,6 +57,12 @@ final class RunHost {
   /** What the run was asked for. */
   private volatile RunHead.Asks asks;
 
+  /** Whether {@link #asks} has all signals that the run's threads have to see: the batch that began the replica may bring more. */
+  private volatile boolean knowsSignals;
+
+  /** No signal with a smaller number is in the inbox. */
+  private volatile long firstSignal;
+
   /** How often something happened that a thread may wait for, beside its journal. Changed under the lock. */
   private volatile long changes;
 
@@ -75,6 +83,7 @@ final class RunHost {
     this.head = head.main();
     revision = head.revision();
     asks = head.asks();
+    firstSignal = asks.pending() == 0 ? asks.signals() + 1 : 1;
     this.code = code;
     this.activeEpoch = activeEpoch;
     this.sleeping = sleeping;
@@ -293,9 +302,10 @@ final class RunHost {
   /** Something was applied to the run that a thread may wait for. */
   void changed(RunHead.Asks changed) {
     try (ShortLock _ = lock.hold()) {
-      somethingChanged();
       boolean cancelled = asks.cancelReason() == null && changed.cancelReason() != null;
+      // In this order: a thread that has seen the change without the lock must find what it was.
       asked(changed);
+      somethingChanged();
       if (current != null) {
         if (cancelled) {
           current.cancelRequested();
@@ -386,6 +396,7 @@ final class RunHost {
   void revision(long changed) {
     try (ShortLock _ = lock.hold()) {
       revision = changed;
+      knowsSignals = true;
     }
   }
 
@@ -553,6 +564,31 @@ final class RunHost {
   /** Changes whenever something happens that a thread may wait for, beside its journal. */
   long changes() {
     return changes;
+  }
+
+  /**
+   * The first signal in the run's inbox that {@code wanted} takes, null if there is none. Code with handlers asks at every side effect
+   * and every wait, so only numbers are read that were sent and not yet seen to be gone: mostly none.
+   */
+  @Nullable InboxEntry signal(Predicate<InboxEntry> wanted) {
+    if (!knowsSignals) {
+      return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
+    }
+    long last = asks.signals();
+    long[] first = {last + 1};
+    InboxEntry found =
+        services
+            .reader()
+            .signal(
+                info,
+                firstSignal,
+                last,
+                entry -> {
+                  first[0] = Math.min(first[0], entry.sequence());
+                  return wanted.test(entry);
+                });
+    firstSignal = first[0];
+    return found;
   }
 
   /** Why the run is to end, null if it is not. */

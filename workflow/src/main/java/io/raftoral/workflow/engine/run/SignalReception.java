@@ -189,10 +189,7 @@ final class SignalReception {
   /** The first that no branch has taken; null if there is none. */
   @Nullable InboxEntry first(Predicate<InboxEntry> wanted) {
     Incarnation incarnation = context.branch().incarnation();
-    return context
-        .services()
-        .reader()
-        .signal(context.info(), entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
+    return incarnation.host().signal(entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
   }
 
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // null only if T may be, the type's

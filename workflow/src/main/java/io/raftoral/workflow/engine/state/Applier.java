@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Applier {
   private final KeyLayout keys;
+  private final IdFilter ids = new IdFilter();
   private final StateWriter writer;
+  private final StateReader reader;
   private final Signals signals;
   private final ScheduleState schedules;
   private final Starts starts;
@@ -46,7 +48,8 @@ public final class Applier {
   /** Opens what {@code store} has of a group. */
   public Applier(KeyLayout keys, StateStore store) {
     this.keys = keys;
-    writer = new StateWriter(keys, store);
+    writer = new StateWriter(keys, store, ids);
+    reader = new StateReader(keys, store, ids);
     signals = new Signals(writer);
     queues = new QueueState(writer, signals);
     schedules = new ScheduleState(writer, signals, queues);
@@ -62,6 +65,7 @@ public final class Applier {
 
   /** Replaces whatever the store holds of the group, atomically and durably, and reads it again. */
   public void restore(StateImage.Staging staging) {
+    ids.clear();
     staging.install();
     load();
   }
@@ -72,6 +76,11 @@ public final class Applier {
       throw new IllegalStateException("a state at " + applied() + " cannot be founded again");
     }
     writer.meta = writer.meta.applied(new SnapshotMetadata(0, 0, members));
+  }
+
+  /** Reads of what was applied, for any thread. */
+  public StateReader reader() {
+    return reader;
   }
 
   /** What is true of the state as a whole. */

@@ -199,6 +199,11 @@ public final class KeyLayout {
     return slotKey(slot(workflowId), ID, id.length).put(id).array();
   }
 
+  /** The workflow ids of a slot. */
+  Range ids(int slot) {
+    return all(slot, ID);
+  }
+
   byte[] open(int slot, long run) {
     return slotKey(slot, OPEN, Long.BYTES).putLong(run).array();
   }
@@ -336,6 +341,11 @@ public final class KeyLayout {
 
   Range inbox(int slot, long run) {
     return all(slot, run, INBOX);
+  }
+
+  /** The records with the numbers {@code from} to {@code last}. Keys are ordered without a sign, so the greatest number is one too. */
+  Range inbox(int slot, long run, long from, long last) {
+    return new Range(inbox(slot, run, from), inbox(slot, run, last + 1));
   }
 
   /** The number in the key of an inbox record. */

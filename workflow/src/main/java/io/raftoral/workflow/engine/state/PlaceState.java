@@ -6,7 +6,9 @@ import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,12 @@ final class PlaceState {
   private final QueueState queues;
   private final QueueLines lines;
 
+  /**
+   * Of processes that have asked for places, a number above which they have none. In memory alone: it spares looking for a question
+   * that is new, as nearly all are.
+   */
+  private final Map<Holder, Long> highest = new HashMap<>();
+
   PlaceState(StateWriter writer, QueueState queues, QueueLines lines) {
     this.writer = writer;
     this.queues = queues;
@@ -32,6 +40,11 @@ final class PlaceState {
    */
   private static long silenceMs(LiveQueue queue) {
     return queue.limits().keptFor().toMillis() / 2 * 3;
+  }
+
+  /** The store may hold another state. */
+  void load() {
+    highest.clear();
   }
 
   // ------------------------------------------------------------------------------------------- processes
@@ -52,9 +65,11 @@ final class PlaceState {
     byte[] key = writer.keys.placesOf(holder);
     if (asked == 0) {
       writer.delete(key);
+      highest.remove(holder);
       writer.events.add(new Applied.HolderSeen(holder, LiveQueue.NEVER, LiveQueue.NEVER));
     } else {
       writer.put(key, WorkflowProto.PlaceHolder.newBuilder().setAsked(asked).setSeenMs(seenMs).setKeptMs(keptMs).build().toByteArray());
+      writer.keep(key);
       writer.events.add(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs));
     }
   }
@@ -128,12 +143,13 @@ final class PlaceState {
       writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false));
       return;
     }
-    if (writer.get(key(ref)) != null) {
+    if (isKnown(a.holder(), a.number())) {
       return;
     }
     long ticket = queue.nextTicket();
-    writer.put(
-        key(ref),
+    byte[] key = key(ref);
+    writer.putNew(
+        key,
         WorkflowProto.AskedPlace.newBuilder()
             .setEntry(QueueCodec.encode(a.entry()))
             .setTicket(ticket)
@@ -142,10 +158,25 @@ final class PlaceState {
             .setSinceMs(writer.clockMs())
             .build()
             .toByteArray());
+    writer.keep(key);
     seen(a.holder(), 1, silenceMs(queue));
     lines.add(queue, a.entry(), ticket, ref);
     queue.waitingEffects++;
     queues.touch(queue);
+  }
+
+  /** Whether a process has asked under this number, and not given it back. It is about to have it. */
+  private boolean isKnown(Holder holder, long number) {
+    Long before = highest.get(holder);
+    if (before == null) {
+      long[] found = {0};
+      if (writer.get(writer.keys.placesOf(holder)) != null) {
+        writer.each(writer.keys.placesAskedBy(holder), (key, value) -> found[0] = Math.max(found[0], QueueKeys.number(key)));
+      }
+      before = found[0];
+    }
+    highest.put(holder, Math.max(before, number));
+    return number <= before && writer.get(writer.keys.placeAsked(holder, number)) != null;
   }
 
   /** A run is to sleep until its effects have these places. Returns whether all of them are still to come. */
@@ -179,8 +210,10 @@ final class PlaceState {
     byte[] key = key(next.ref());
     WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), writer.present(key));
     writer.put(key, asked.toBuilder().setGiven(true).build().toByteArray());
-    writer.put(
-        queue.keys.place(next.ref()),
+    writer.keep(key);
+    byte[] held = queue.keys.place(next.ref());
+    writer.putNew(
+        held,
         WorkflowProto.QueuePlace.newBuilder()
             .setRun(asked.getRun())
             .setKey(next.key())
@@ -188,6 +221,7 @@ final class PlaceState {
             .setEffect(asked.getEffect())
             .build()
             .toByteArray());
+    writer.keep(held);
     wake(asked);
     writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true));
   }
@@ -209,11 +243,12 @@ final class PlaceState {
 
   /** Whether there was such a place, or somebody waited for it. */
   private boolean release(byte[] ref) {
-    byte[] stored = writer.get(key(ref));
+    byte[] key = key(ref);
+    byte[] stored = writer.get(key);
     if (stored == null) {
       return false;
     }
-    writer.delete(key(ref));
+    writer.delete(key);
     WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
     QueueEntry entry = QueueCodec.decode(asked.getEntry());
     LiveQueue queue = queues.find(entry.queue());

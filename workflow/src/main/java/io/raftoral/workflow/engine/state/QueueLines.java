@@ -41,7 +41,9 @@ final class QueueLines {
 
   /** Somebody waits from now on. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
-    writer.putNew(queue.keys.ticket(ticket), ref);
+    byte[] waits = queue.keys.ticket(ticket);
+    writer.putNew(waits, ref);
+    writer.keep(waits);
     writer.putNew(queue.keys.line(entry.key(), entry.priority(), ticket), ref);
     LiveKey key = key(queue, entry.key());
     LiveKey.Line line = key.line(entry.priority());
@@ -109,7 +111,12 @@ final class QueueLines {
 
   /** The first ticket of a line, in which some wait. */
   private long firstTicket(LiveQueue queue, LiveKey key, LiveKey.Line line) {
-    if (line.known.isEmpty()) {
+    if (line.known.isEmpty() && line.waiting == queue.endOfTickets() - line.firstTicket) {
+      // It has all tickets since its first, as the one line of a queue without keys has.
+      for (int i = 0; i < Math.min(line.waiting, LiveQueue.MAX_KNOWN); i++) {
+        line.known.addLast(line.firstTicket + i);
+      }
+    } else if (line.known.isEmpty()) {
       writer.scan(
           queue.keys.line(key.name, line.priority, line.firstTicket, queue.endOfTickets()),
           (at, value) -> {
@@ -210,7 +217,9 @@ final class QueueLines {
   void write(LiveQueue queue) {
     for (LiveKey key : queue.liveKeys.values()) {
       if (!key.isOver()) {
-        writer.put(queue.keys.key(key.name), key.encode().toByteArray());
+        byte[] stored = queue.keys.key(key.name);
+        writer.put(stored, key.encode().toByteArray());
+        writer.keep(stored);
       } else if (key.stored) {
         writer.delete(queue.keys.key(key.name));
       }

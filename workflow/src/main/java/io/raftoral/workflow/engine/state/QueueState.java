@@ -56,6 +56,7 @@ final class QueueState {
   /** Reads everything again that is kept in memory. */
   void load() {
     queues.clear();
+    places.load();
     writer.queues(queue -> queues.put(queue.getName(), LiveQueue.decode(queue, writer.keys.ofQueue(queue.getName()))));
   }
 
@@ -354,7 +355,9 @@ final class QueueState {
       throw new IllegalStateException(run.info + " waits in queue " + queue.name + " and was not started into it");
     }
     forgetDuplicate(queue, place);
-    writer.putNew(queue.keys.place(run.info.run()), place(run.info, next.key(), writer.clockMs()));
+    byte[] held = queue.keys.place(run.info.run());
+    writer.putNew(held, place(run.info, next.key(), writer.clockMs()));
+    writer.keep(held);
     writer.begins(run, writer.deadlineMs(place.timeoutMs(), 0));
   }
 

@@ -154,6 +154,9 @@ final class Signals {
       askToEnd(to, cancelReason);
     }
     redeliver(to, writer.inbox(from.info));
+    if (to.asks().pending() > 0) {
+      writer.events.add(new Applied.Changed(to.info, to.asks()));
+    }
   }
 
   // ------------------------------------------------------------------------------------------------- ends

@@ -41,13 +41,24 @@ public sealed class StateReader permits StateWriter {
   /** How much of a journal is read at a time: entries are as large as payloads may be. */
   private static final int MAX_READ_BYTES = 1 << 20;
 
+  /** A walk has to seek in every table of the store, which takes as long as so many reads of single keys. */
+  private static final int READS_FOR_A_WALK = 4;
+
   final KeyLayout keys;
   final StateStore store;
 
+  /** Null if nobody tells this reader what is written. */
+  private final @Nullable IdFilter ids;
+
   /** Reads of one group's state. */
   public StateReader(KeyLayout keys, StateStore store) {
+    this(keys, store, null);
+  }
+
+  StateReader(KeyLayout keys, StateStore store, @Nullable IdFilter ids) {
     this.keys = keys;
     this.store = store;
+    this.ids = ids;
   }
 
   byte @Nullable [] get(byte[] key) {
@@ -102,8 +113,20 @@ public sealed class StateReader permits StateWriter {
 
   /** The number of the newest run of an id, {@link RunInfo.Origin#NOBODY} if there is none. */
   final long newest(String workflowId) {
-    byte[] numbers = get(keys.id(workflowId));
+    byte[] key = keys.id(workflowId);
+    byte[] numbers = ids == null || ids.mayHave(key) ? get(key) : null;
     return numbers == null ? RunInfo.Origin.NOBODY : ByteBuffer.wrap(numbers).getLong();
+  }
+
+  /** Whether an id stands for a run. */
+  public boolean has(String workflowId) {
+    return newest(workflowId) != RunInfo.Origin.NOBODY;
+  }
+
+  /** Whether a run of this number is open in the slot of an id. One read, where {@link #status} of an id takes three. */
+  public boolean isOpen(String workflowId, long run) {
+    byte[] stored = get(keys.head(KeyLayout.slot(workflowId), run));
+    return stored != null && !Stored.head(stored).status().ended();
   }
 
   /** Whether the id of a run, which was there, means this one. */
@@ -285,7 +308,10 @@ public sealed class StateReader permits StateWriter {
   }
 
   private @Nullable Outcome outcome(RunInfo info, BranchPath branch, long position) {
-    List<JournalEntry> entries = journal(info, branch, position, position + 1, 1);
+    // Mostly a record ends with it, and a walk has to seek in every table of the store.
+    byte[] record = get(keys.journal(info.slot(), info.run(), branch, position));
+    List<JournalEntry> entries =
+        record == null ? journal(info, branch, position, position + 1, 1) : Stored.journal(position, record, position, position + 1, 1);
     return entries.isEmpty() ? null : entries.getFirst().outcome();
   }
 
@@ -399,11 +425,21 @@ public sealed class StateReader permits StateWriter {
         : null;
   }
 
-  /** The first signal in a run's inbox that {@code wanted} takes, null if there is none. */
-  public @Nullable InboxEntry signal(RunInfo info, Predicate<InboxEntry> wanted) {
+  /** The first signal in a run's inbox that {@code wanted} takes, of the numbers {@code from} to {@code last}; null if there is none. */
+  public @Nullable InboxEntry signal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
+    if (last - from < READS_FOR_A_WALK) {
+      for (long sequence = from; sequence <= last; sequence++) {
+        byte[] stored = get(keys.inbox(info.slot(), info.run(), sequence));
+        InboxEntry entry = stored == null ? null : Stored.inbox(sequence, stored);
+        if (entry != null && wanted.test(entry)) {
+          return entry;
+        }
+      }
+      return null;
+    }
     InboxEntry[] found = new InboxEntry[1];
     scan(
-        keys.inbox(info.slot(), info.run()),
+        keys.inbox(info.slot(), info.run(), from, last),
         (key, value) -> {
           InboxEntry entry = Stored.inbox(KeyLayout.inboxSequence(key), value);
           if (wanted.test(entry)) {

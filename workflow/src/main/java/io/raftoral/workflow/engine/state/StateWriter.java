@@ -37,6 +37,8 @@ final class StateWriter extends StateReader {
 
   final StateStore.Batch batch;
 
+  private final IdFilter ids;
+
   /** What the batch has put and deleted. Written at its end, once for each key: some change with each of many commands. */
   private final WrittenKeys written = new WrittenKeys();
 
@@ -76,8 +78,9 @@ final class StateWriter extends StateReader {
   /** Who acts for which workflows. */
   OwnerTable owners = OwnerTable.NONE;
 
-  StateWriter(KeyLayout keys, StateStore store) {
-    super(keys, store);
+  StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
+    super(keys, store, ids);
+    this.ids = ids;
     batch = store.newBatch();
   }
 
@@ -86,6 +89,7 @@ final class StateWriter extends StateReader {
     byte[] stored = store.get(keys.meta());
     meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
     owners = owners();
+    written.forget();
     cached.clear();
     cachedBytes = 0;
   }
@@ -94,7 +98,7 @@ final class StateWriter extends StateReader {
 
   @Override
   byte @Nullable [] get(byte[] key) {
-    Written last = written.get(key);
+    Written last = written.getOrKept(key);
     return last != null ? last.value() : isDeleted(key) ? null : super.get(key);
   }
 
@@ -131,6 +135,11 @@ final class StateWriter extends StateReader {
     if (before != null) {
       written.put(key, new Written(value, false));
     }
+  }
+
+  /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges. */
+  void keep(byte[] key) {
+    written.keep(key);
   }
 
   void delete(byte[] key) {
@@ -175,6 +184,7 @@ final class StateWriter extends StateReader {
     }
     batch.put(keys.meta(), Stored.meta(meta));
     store.write(batch);
+    ids.written(keys, store);
     changed.clear();
     written.clear();
     deleted.clear();
@@ -304,7 +314,9 @@ final class StateWriter extends StateReader {
     meta = meta.begun();
     OpenRun run = cache(new OpenRun(info));
     changed.put(info.run(), run);
-    put(keys.id(workflowId), numbers(info));
+    byte[] id = keys.id(workflowId);
+    put(id, numbers(info));
+    ids.add(id, meta.openRuns() + meta.endedRuns());
     put(keys.info(slot, info.run()), Stored.info(info));
     if (origin.parent() != RunInfo.Origin.NOBODY) {
       put(keys.child(origin.parentSlot(), origin.parent(), info), new byte[0]);
@@ -337,11 +349,14 @@ final class StateWriter extends StateReader {
   void touch(OpenRun run) {
     change(run);
     if (run.asleep() && !waits(run)) {
-      RunInfo info = run.info;
-      run.wake();
-      meta = meta.more(0, 0, -1);
-      events.add(new Applied.Woken(info, run.head()));
+      wake(run);
     }
+  }
+
+  private void wake(OpenRun run) {
+    run.wake();
+    meta = meta.more(0, 0, -1);
+    events.add(new Applied.Woken(run.info, run.head()));
   }
 
   /** Whether a run waits in a queue: it sleeps, and nothing but its turn wakes it. */
@@ -355,7 +370,8 @@ final class StateWriter extends StateReader {
       run.info = run.info.withDeadlineMs(deadlineMs);
       put(keys.info(run.info.slot(), run.info.run()), Stored.info(run.info));
     }
-    touch(run);
+    change(run);
+    wake(run);
   }
 
   /** A step is applied to the run, which is awake. */
@@ -446,7 +462,9 @@ final class StateWriter extends StateReader {
         continue;
       }
       if (isNewest(info)) {
-        delete(keys.id(info.workflowId()));
+        byte[] id = keys.id(info.workflowId());
+        delete(id);
+        ids.remove(id);
       }
       removed.add(ref.run());
       // Its variables and branches, if it was changed by this very batch.

@@ -3,19 +3,27 @@ package io.raftoral.workflow.engine.state;
 import io.raftoral.workflow.engine.state.KeyLayout.Range;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a batch has put and deleted, by key. Nearly all of it is looked up, and little walked over: it is put in order when somebody
- * does that for the first time, and stays so until the batch ends.
+ * does that for the first time, and stays so until the batch ends. A few values are kept beyond that, which saves reading them back.
  */
 final class WrittenKeys {
-  private final Map<Key, Written> written = new HashMap<>();
+  /** How many values are kept for later batches. */
+  static final int MAX_KEPT = 4_096;
+
+  private final Map<Key, Written> written = new LinkedHashMap<>();
+
+  /** Some of what the store has or gets with this batch, the eldest first. */
+  private final LinkedHashMap<Key, Written> kept = new LinkedHashMap<>();
+
   private @Nullable NavigableMap<byte[], Written> inOrder;
 
   /**
@@ -52,16 +60,36 @@ final class WrittenKeys {
     return written.get(new Key(key));
   }
 
+  /** The same, or else what an earlier batch has put and kept. */
+  @Nullable Written getOrKept(byte[] key) {
+    Key wanted = new Key(key);
+    Written last = written.get(wanted);
+    return last != null ? last : kept.get(wanted);
+  }
+
+  /** Keeps what this batch has put for a key until something else is, or there are too many. */
+  void keep(byte[] key) {
+    Key wanted = new Key(key);
+    kept.put(wanted, Objects.requireNonNull(written.get(wanted)));
+    if (kept.size() > MAX_KEPT) {
+      kept.pollFirstEntry();
+    }
+  }
+
   /** Returns what was there. */
   @Nullable Written put(byte[] key, Written last) {
     if (inOrder != null) {
       inOrder.put(key, last);
     }
-    return written.put(new Key(key), last);
+    Key changed = new Key(key);
+    kept.remove(changed);
+    return written.put(changed, last);
   }
 
   void remove(byte[] key) {
-    written.remove(new Key(key));
+    Key gone = new Key(key);
+    written.remove(gone);
+    kept.remove(gone);
     if (inOrder != null) {
       inOrder.remove(key);
     }
@@ -85,8 +113,14 @@ final class WrittenKeys {
     written.forEach((key, last) -> visitor.accept(key.bytes, last));
   }
 
+  /** The batch is written. */
   void clear() {
     written.clear();
     inOrder = null;
+  }
+
+  /** The store has another state. */
+  void forget() {
+    kept.clear();
   }
 }

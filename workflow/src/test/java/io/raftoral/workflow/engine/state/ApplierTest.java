@@ -248,6 +248,27 @@ class ApplierTest {
     assertThat(new StateReader(keys, survived).info("gone")).isNull();
   }
 
+  @Test
+  void anIdThatASnapshotBringsIsFoundThoughItsSlotWasKnownWithoutIt() {
+    String neighbour =
+        Stream.iterate(0, i -> i + 1).map(i -> "n" + i).filter(id -> KeyLayout.slot(id) == KeyLayout.slot("w")).findFirst().orElseThrow();
+    RunInfo run = started("w");
+    started("another");
+    MemoryStateStore otherStore = new MemoryStateStore(new MemoryDisk());
+    Applier restored = new Applier(keys, otherStore);
+    Command start = new Command.Start(1, neighbour, "type", 1, json("1"));
+    restored.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(start)))));
+    assertThat(restored.reader().has("w")).isFalse();
+
+    StateImage.Staging staging = new StateImage.Staging(keys, otherStore, applier.applied());
+    parts(applier.applied()).forEach(staging::add);
+    restored.restore(staging);
+
+    assertThat(restored.reader().has("w")).isTrue();
+    assertThat(restored.reader().isOpen("w", run.run())).isTrue();
+    assertThat(restored.reader().has(neighbour)).isFalse();
+  }
+
   private List<byte[]> parts(SnapshotMetadata at) {
     List<byte[]> parts = new ArrayList<>();
     try (SnapshotView view = StateImage.view(keys, store, at)) {

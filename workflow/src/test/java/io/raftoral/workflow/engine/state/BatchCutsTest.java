@@ -78,6 +78,26 @@ class BatchCutsTest {
     assertThat(single.meta().nextRun()).as("runs that have begun").isGreaterThan(50);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {4, 5})
+  void whatAnApplierRemembersChangesNothing(long seed) {
+    Random random = new Random(seed);
+    Applier remembering = new Applier(keys, store);
+    for (long index = 1; index <= COMMANDS; ) {
+      nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
+      Command command = index == 1 ? new Command.Raise(nowMs, Format.NEWEST, "id") : command(random);
+      if (command != null) {
+        List<Committed> entry = List.of(new Committed.Commands(index++, 1, List.of(CommandCodec.encode(command))));
+        remembering.apply(entry);
+        new Applier(keys, otherStore).apply(entry);
+        if (index % 20 == 0) {
+          assertThat(StateImage.digest(keys, otherStore)).as("after %s", command).isEqualTo(StateImage.digest(keys, store));
+        }
+      }
+    }
+    assertThat(remembering.meta().nextRun()).as("runs that have begun").isGreaterThan(50);
+  }
+
   private Command into(String id) {
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
     return new Command.StartAgain(start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
