@@ -4,9 +4,11 @@ import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.node.Measured;
 import io.raftoral.workflow.node.Measurements;
@@ -142,6 +144,20 @@ public final class EngineCluster implements AutoCloseable {
   /** A client that asks the node which is active now. */
   public RaftoralClient client() {
     return node(awaitActive()).client();
+  }
+
+  /** Makes a queue. A cluster that has just been founded refuses that until all of its members have said what they know. */
+  public void putQueue(String name, QueueLimits limits) {
+    Await.until(
+        "members that all know queues",
+        () -> {
+          try {
+            client().queues().put(name, limits);
+            return true;
+          } catch (RefusedException early) {
+            return false;
+          }
+        });
   }
 
   /** Kills the active node without warning, and returns its name and the moment. */

@@ -1,11 +1,9 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -38,19 +36,9 @@ public final class QueueLoad implements AutoCloseable {
     cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type));
     client = cluster.client();
     this.through = through;
-    Await.until("members that all know queues", () -> isPut(QueueLimits.atMost(running).withWaiting(Integer.MAX_VALUE)));
+    cluster.putQueue(QUEUE, QueueLimits.atMost(running).withWaiting(Integer.MAX_VALUE));
     if (!through) {
       client.queues().pause(QUEUE);
-    }
-  }
-
-  /** A cluster that has just been founded refuses queues until all of its members have said what they know. */
-  private boolean isPut(QueueLimits limits) {
-    try {
-      client.queues().put(QUEUE, limits);
-      return true;
-    } catch (RefusedException early) {
-      return false;
     }
   }
 

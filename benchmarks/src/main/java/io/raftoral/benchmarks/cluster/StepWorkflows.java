@@ -1,6 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -17,8 +18,13 @@ public final class StepWorkflows {
     /** Every step is a side effect whose outcome is a value: the thread waits for each. */
     EFFECT,
     /** Three assignments and a side effect in turn. */
-    MIXED
+    MIXED,
+    /** Every step is a side effect that needs a place of the queue {@value StepWorkflows#QUEUE}. */
+    LIMITED
   }
+
+  /** The queue of side effects that have a limit. */
+  public static final String QUEUE = "bench";
 
   private final String value;
 
@@ -33,19 +39,20 @@ public final class StepWorkflows {
         (context, steps) -> run(context, kind, steps));
   }
 
-  /** All of them, and {@link #ticker()} and {@link #sleeper()}. */
+  /** Those that need no queue, and {@link #ticker()} and {@link #sleeper()}. */
   public List<WorkflowType<?, ?>> all() {
     return List.of(type(Kind.ASSIGN), type(Kind.EFFECT), type(Kind.MIXED), ticker(), sleeper());
   }
 
   private int run(WorkflowContext context, Kind kind, int steps) {
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
-    Effect<String> effect = context.sideEffect("e", String.class, effectContext -> value);
+    Effect<String> free = context.sideEffect("e", String.class, effectContext -> value);
+    Effect<String> effect = kind == Kind.LIMITED ? free.withLimit(QueueEntry.in(QUEUE)) : free;
     for (int i = 0; i < steps; i++) {
       boolean assign =
           switch (kind) {
             case ASSIGN -> true;
-            case EFFECT -> false;
+            case EFFECT, LIMITED -> false;
             case MIXED -> i % 4 != 3;
           };
       if (assign) {

@@ -36,7 +36,7 @@ final class WorkflowsCommand implements Callable<Integer> {
       split = ",",
       defaultValue = "assign,effect,mixed",
       description = "What a step is: assign (a replicated variable), effect (a side effect's outcome), mixed"
-          + " (3 assignments, 1 effect) (default: ${DEFAULT-VALUE}).")
+          + " (3 assignments, 1 effect), limited (an effect that needs a place of a queue) (default: ${DEFAULT-VALUE}).")
   private List<String> kinds = List.of();
 
   @Option(names = "--steps", defaultValue = "100", description = "Of each workflow (default: ${DEFAULT-VALUE}).")
@@ -94,7 +94,7 @@ final class WorkflowsCommand implements Callable<Integer> {
         return kind;
       }
     }
-    throw common.usage("--kind is assign, effect or mixed, but is " + name);
+    throw common.usage("--kind is assign, effect, mixed or limited, but is " + name);
   }
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */

@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -32,11 +33,16 @@ public record Usage(long nanos, long cpuNanos, long machineNanos, long allocated
   private static final int IO_WAIT = 5;
   private static final int STEAL = 8;
 
+  /** Where after its name a process has its times: in user and system mode, then the same of its children. */
+  private static final int OWN_TIME = 11;
+
+  private static final int TIMES = 4;
+
   /** What was used up to now. */
   public static Usage now() {
     long cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     try (Stream<ProcessHandle> children = ProcessHandle.current().descendants()) {
-      cpu += children.mapToLong(child -> child.info().totalCpuDuration().orElse(Duration.ZERO).toNanos()).sum();
+      cpu += children.mapToLong(Usage::cpuNanos).sum();
     }
     long bytes = ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
     long gc = 0;
@@ -44,6 +50,17 @@ public record Usage(long nanos, long cpuNanos, long machineNanos, long allocated
       gc += Math.max(0, collector.getCollectionTime());
     }
     return new Usage(System.nanoTime(), cpu, readMachineNanos(), bytes, gc);
+  }
+
+  /** Of a process, and where Linux tells, of its children that have ended: PostgreSQL has one for each connection. */
+  private static long cpuNanos(ProcessHandle process) {
+    try {
+      String stat = Files.readString(Path.of("/proc", String.valueOf(process.pid()), "stat"));
+      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+      return Arrays.stream(fields, OWN_TIME, OWN_TIME + TIMES).mapToLong(Long::parseLong).sum() * STAT_TICK_NANOS;
+    } catch (IOException notLinuxOrGone) {
+      return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos();
+    }
   }
 
   private static long readMachineNanos() {
