@@ -20,9 +20,9 @@ public interface InterceptedRun {
   String branch();
 
   /**
-   * Whether the code does now what it has not done before, on the leader. False on followers, which shadow the run, and while the
-   * run is rebuilt from its journal. Asked before the code it says whether this is its first beginning, and asked after it
-   * whether it came to its end here. A change of leader in that moment may give two nodes the same answer.
+   * Whether the code does now what it has not done before, on the node that acts for the run. False on those that shadow it,
+   * and while the run is rebuilt from its journal. Asked before the code it says whether this is its first beginning, and asked after
+   * it whether it came to its end here. A failover in that moment may give two nodes the same answer.
    */
   boolean isLive();
 }

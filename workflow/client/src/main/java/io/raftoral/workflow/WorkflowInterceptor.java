@@ -28,9 +28,9 @@ public interface WorkflowInterceptor {
   /**
    * Wraps workflow code, on each thread that runs it: that of a run's main code, and those of its parallel branches.
    *
-   * <p>Every node runs the code: the leader actively, followers as a shadow, and each once more whenever it rebuilds the run. So
+   * <p>Every node runs the code: one actively, the others as a shadow, and each once more whenever it rebuilds the run. So
    * nothing is counted, sent or written here unless {@link InterceptedRun#isLive()} says so. A context of the thread, such as
-   * an MDC, is right everywhere; workflow code logs on the leader alone. A run that sleeps for long gives its threads up, so
+   * an MDC, is right everywhere; workflow code logs on the active one alone. A run that sleeps for long gives its threads up, so
    * the code may end with an {@link Error} of the engine, and be called again days later on another node.
    *
    * <p>Durable operations are refused here: they would change the journals of open runs.
