@@ -31,6 +31,9 @@
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j</artifactId><version>${version.langchain4j}</version></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-open-ai</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-anthropic</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-ollama</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-google-ai-gemini</artifactId><version>${version.langchain4j}</version><scope>test</scope></dependency>
     <!-- Beta, and of an older release than the others. -->
     <dependency><groupId>dev.langchain4j</groupId><artifactId>langchain4j-agentic</artifactId><version>1.19.0-beta29</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>

@@ -41,6 +41,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Whose answers hold what has to be in the next request. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store-advisor</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-rag</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-mcp</artifactId><scope>test</scope></dependency>

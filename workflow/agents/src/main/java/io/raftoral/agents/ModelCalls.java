@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +33,9 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
           new RetryPolicy(12, Duration.ofSeconds(1), Duration.ofMinutes(5), List.of(), List.of(), 0.2), Duration.ofMinutes(10));
 
   private static final Logger LOG = LoggerFactory.getLogger(ModelCalls.class);
+
+  /** Set while a model is asked whose answer the caller counts. */
+  private static final ThreadLocal<Boolean> COUNTED = new ThreadLocal<>();
 
   /** Leaves alone what no repetition can mend. */
   public ModelCalls {
@@ -64,6 +69,29 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
    */
   public static boolean areRecorded() {
     return Workflow.isRunning() && !Workflow.isEffect();
+  }
+
+  /** Whether a side effect of the application's own runs on this thread: what fails there is not repeated durably, call by call. */
+  public static boolean areRepeatedByCaller() {
+    return Workflow.isEffect() && !Workflow.effect().effect().equals(EFFECT);
+  }
+
+  /** Asks a model whose answer the caller counts: others who see the call on this thread do not count it again. */
+  public static <T extends @Nullable Object> T countedByCaller(Supplier<T> call) {
+    if (areCountedByCaller()) {
+      return call.get();
+    }
+    COUNTED.set(true);
+    try {
+      return call.get();
+    } finally {
+      COUNTED.remove();
+    }
+  }
+
+  /** Whether this thread is within {@link #countedByCaller}. */
+  public static boolean areCountedByCaller() {
+    return COUNTED.get() != null;
   }
 
   /** Asks a model that answers bit by bit. */
@@ -122,11 +150,11 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
   /**
    * Asks a model within a side effect of the workflow's own, which is recorded as a whole: the answer is not, but what it costs counts.
    *
+   * @param effect which asks
    * @return takes the answer, on any thread
    * @throws BudgetExceededException if the run or its tenant has used up what it may
    */
-  public Consumer<ModelAnswer> askInEffect() {
-    EffectContext effect = Workflow.effect();
+  public Consumer<ModelAnswer> askIn(EffectContext effect) {
     budgets.check(effect);
     return answer -> answered(effect, answer);
   }

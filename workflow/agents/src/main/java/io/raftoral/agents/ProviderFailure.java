@@ -32,6 +32,9 @@ record ProviderFailure(int status, @Nullable Duration delay) {
   private static final Pattern IN_TEXT =
       Pattern.compile("(?i)(?:try again in|retryDelay\"?\\s*[:=])\\s*\"?(?:(\\d+)h)?(?:(\\d+)m(?!s))?(?:(\\d+(?:\\.\\d+)?)(ms|s))?");
 
+  /** Spring AI's own clients, such as that for Ollama, have the status in their texts alone: "HTTP 404 - no such model". */
+  private static final Pattern STATUS_IN_TEXT = Pattern.compile("(?:HTTP )?([45]\\d\\d) - ");
+
   /** Looks through an exception and its causes. */
   static ProviderFailure of(Throwable thrown) {
     int status = 0;
@@ -62,7 +65,8 @@ record ProviderFailure(int status, @Nullable Duration delay) {
         return status;
       }
     }
-    return 0;
+    Matcher inText = STATUS_IN_TEXT.matcher(String.valueOf(thrown.getMessage()));
+    return inText.lookingAt() ? Integer.parseInt(inText.group(1)) : 0;
   }
 
   private static @Nullable Duration inHeaders(Throwable thrown) {

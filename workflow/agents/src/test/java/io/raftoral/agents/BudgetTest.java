@@ -12,6 +12,7 @@ import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.math.BigDecimal;
@@ -101,7 +102,7 @@ class BudgetTest {
   private String inEffect() {
     for (int i = 1; ; i++) {
       try {
-        calls().askInEffect().accept(say());
+        calls().askIn(Workflow.effect()).accept(say());
       } catch (BudgetExceededException exceeded) {
         return "stopped before question " + i;
       }

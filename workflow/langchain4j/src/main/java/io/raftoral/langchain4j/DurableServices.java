@@ -26,8 +26,8 @@ import java.util.Map;
  * }
  * }</pre>
  *
- * <p>Each answer of the model is recorded, and so is what tools return that are no methods of the workflow class. Switch the model's own
- * retries off ({@code maxRetries(0)}): Raftoral's are durable.
+ * <p>Each answer of the model is recorded, and so is what tools return that are no methods of the workflow class. Raftoral's durable
+ * retries take the place of the model's own.
  *
  * @param models how models are asked
  * @param tools how tools are called that know nothing of workflows
@@ -84,11 +84,33 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
    * workflow gets the whole answer.
    */
   public ChatModel model(StreamingChatModel plain) {
-    return new RecordedModel(new SpokenModel(plain), models);
+    StreamingChatModel model = CountedModel.plain(StreamingChatModel.class, plain);
+    return new RecordedModel(new SpokenModel(model), new SpokenModel(RecordedModel.RETRIES.off(StreamingChatModel.class, model)), models);
   }
 
-  /** A model that workflow code may ask, on the workflow's own thread. */
+  /**
+   * A model that workflow code may ask, on the workflow's own thread.
+   *
+   * @throws io.raftoral.workflow.ConfigurationException if it is of a class of the application, and has a model with retries of its own
+   */
   public ChatModel model(ChatModel plain) {
-    return plain instanceof RecordedModel ? plain : new RecordedModel(plain, models);
+    if (plain instanceof RecordedModel) {
+      return plain;
+    }
+    ChatModel model = CountedModel.plain(ChatModel.class, plain);
+    return new RecordedModel(model, RecordedModel.RETRIES.off(ChatModel.class, model), models);
+  }
+
+  /**
+   * A model for other objects, such as tools that ask one of their own. What they ask within a side effect counts for the budgets and costs of
+   * its run; everywhere else it is the plain one. Workflows may be given it too.
+   */
+  public ChatModel counted(ChatModel plain) {
+    return CountedModel.of(ChatModel.class, plain instanceof RecordedModel recorded ? recorded.plain() : plain, models);
+  }
+
+  /** The same for a model that answers bit by bit, to a handler. */
+  public StreamingChatModel counted(StreamingChatModel plain) {
+    return CountedModel.of(StreamingChatModel.class, plain, models);
   }
 }

@@ -13,11 +13,13 @@ import dev.langchain4j.data.message.UserMessage;
 import dev.langchain4j.model.ModelProvider;
 import dev.langchain4j.model.chat.Capability;
 import dev.langchain4j.model.chat.ChatModel;
+import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.request.ChatRequestParameters;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.output.FinishReason;
 import dev.langchain4j.model.output.TokenUsage;
+import io.raftoral.agents.LibraryRetries;
 import io.raftoral.agents.LibraryValues;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
@@ -29,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A model whose answers are recorded. Listeners of the plain one are told once, on the node that asks. */
@@ -36,29 +39,46 @@ final class RecordedModel implements ChatModel {
   private static final LibraryValues VALUES = new LibraryValues(RecordedModel.class.getClassLoader());
   private static final String THINKING = "thinking";
 
+  static final LibraryRetries RETRIES =
+      new LibraryRetries(
+          "dev.langchain4j.",
+          List.of(ChatModel.class, StreamingChatModel.class),
+          UnaryOperator.identity(),
+          model -> model instanceof ChatModel chat ? CountedModel.plain(ChatModel.class, chat) : model,
+          "build it with maxRetries(0)");
+
   private final ChatModel model;
+
+  /** The same without retries of its own. */
+  private final ChatModel once;
+
   private final ModelCalls calls;
 
-  RecordedModel(ChatModel model, ModelCalls calls) {
+  RecordedModel(ChatModel model, ChatModel once, ModelCalls calls) {
     this.model = model;
+    this.once = once;
     this.calls = calls;
+  }
+
+  /** As the application has it. */
+  ChatModel plain() {
+    return model;
   }
 
   @Override
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(
-          calls.askAloud(
-              news(request), said -> write(model instanceof SpokenModel spoken ? spoken.chat(request, said) : model.chat(request))));
+      return read(calls.askAloud(news(request), said -> write(ask(request, said))));
     }
     if (Workflow.isEffect()) {
-      Consumer<ModelAnswer> counts = calls.askInEffect();
-      ChatResponse response = model.chat(request);
-      counts.accept(write(response));
-      return response;
+      return CountedModel.of(ChatModel.class, model, calls).chat(request);
     }
     throw new ServiceTool.ElsewhereException("the model");
+  }
+
+  private ChatResponse ask(ChatRequest request, Consumer<String> said) throws Exception {
+    return once instanceof SpokenModel spoken ? spoken.chat(request, said) : ModelCalls.countedByCaller(() -> once.chat(request));
   }
 
   /** What came since the model spoke last, for people who look at the run. */

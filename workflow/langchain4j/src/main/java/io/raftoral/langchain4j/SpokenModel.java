@@ -8,6 +8,7 @@ import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.request.ChatRequestParameters;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
+import io.raftoral.agents.ModelCalls;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -24,8 +25,7 @@ final class SpokenModel implements ChatModel {
   /** Asks it, and passes on what it says while it says it. */
   ChatResponse chat(ChatRequest request, Consumer<String> said) throws Exception {
     CompletableFuture<ChatResponse> whole = new CompletableFuture<>();
-    model.chat(
-        request,
+    StreamingChatResponseHandler handler =
         new StreamingChatResponseHandler() {
           @Override
           public void onPartialResponse(String text) {
@@ -41,6 +41,11 @@ final class SpokenModel implements ChatModel {
           public void onError(Throwable failed) {
             whole.completeExceptionally(failed);
           }
+        };
+    ModelCalls.countedByCaller(
+        () -> {
+          model.chat(request, handler);
+          return whole;
         });
     try {
       return whole.get();

@@ -47,18 +47,19 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    * so that it may add tools and advisors to it.
    */
   public PerRun<ChatClient.Builder> clients(ChatClient.Builder plain) {
+    // Refuses now what the first run would.
+    builder(plain);
     return new PerRun<>(ChatClient.Builder.class, () -> builder(plain));
   }
 
   /** A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that left one. */
   ChatClient.Builder builder(ChatClient.Builder plain) {
-    return plain
-        .clone()
+    return ProviderModel.in(plain)
         .defaultAdvisors(new WorkflowBoundary(tools, aloud), new ModelStep(models))
         .defaultAdvisors(advisors -> advisors.param(WorkflowBoundary.OWNED, true));
   }
 
-  /** A model that may be asked in workflows. */
+  /** A model that may be asked in workflows; other beans may have it too, and what they ask within a side effect counts for the run. */
   public ChatModel model(ChatModel plain) {
     return plain instanceof DurableModel ? plain : new DurableModel(plain, models);
   }

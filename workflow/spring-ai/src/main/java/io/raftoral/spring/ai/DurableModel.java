@@ -10,12 +10,20 @@ import reactor.core.publisher.Flux;
 
 /** A model whose answers are recorded where workflow code asks it, and which is the plain one everywhere else. */
 final class DurableModel implements ChatModel {
-  private final ChatModel model;
+  private final ProviderModel model;
   private final ModelCalls calls;
 
   DurableModel(ChatModel model, ModelCalls calls) {
-    this.model = model;
+    this.model = ProviderModel.of(model);
     this.calls = calls;
+  }
+
+  ProviderModel provider() {
+    return model;
+  }
+
+  private static boolean counts() {
+    return Workflow.isEffect() && !ModelCalls.areCountedByCaller();
   }
 
   @Override
@@ -23,7 +31,7 @@ final class DurableModel implements ChatModel {
     if (ModelCalls.areRecorded()) {
       return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.write(model.call(prompt))));
     }
-    return Workflow.isEffect() ? ModelStep.counted(calls, () -> model.call(prompt)) : model.call(prompt);
+    return counts() ? ModelStep.counted(calls, () -> model.call(prompt)) : model.plain().call(prompt);
   }
 
   @Override
@@ -35,7 +43,7 @@ final class DurableModel implements ChatModel {
                 RecordedResponses.read(
                     calls.askAloud(ModelStep.news(prompt), said -> RecordedResponses.write(ModelStep.whole(model.stream(prompt), said)))));
           }
-          return Workflow.isEffect() ? ModelStep.countedStream(calls, model.stream(prompt)) : model.stream(prompt);
+          return counts() ? ModelStep.countedStream(calls, model.stream(prompt)) : model.plain().stream(prompt);
         });
   }
 

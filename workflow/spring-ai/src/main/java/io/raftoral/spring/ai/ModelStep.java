@@ -52,7 +52,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       if (!Workflow.isEffect()) {
         return chain.nextCall(request);
       }
-      Consumer<ModelAnswer> counts = calls.askInEffect();
+      Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
       ChatClientResponse response = chain.nextCall(request);
       counts.accept(RecordedResponses.write(answered(response)));
       return response;
@@ -98,14 +98,14 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     if (!Workflow.isEffect()) {
       return chain.nextStream(request);
     }
-    Consumer<ModelAnswer> counts = calls.askInEffect();
+    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
     return new ChatClientMessageAggregator()
         .aggregateChatClientResponse(chain.nextStream(request), whole -> counts.accept(RecordedResponses.write(answered(whole))));
   }
 
   /** Asks within a side effect of the workflow's own. */
   static ChatResponse counted(ModelCalls calls, Supplier<ChatResponse> call) {
-    Consumer<ModelAnswer> counts = calls.askInEffect();
+    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
     ChatResponse response = call.get();
     counts.accept(RecordedResponses.write(response));
     return response;
@@ -113,7 +113,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
 
   /** The same for an answer that comes bit by bit. */
   static Flux<ChatResponse> countedStream(ModelCalls calls, Flux<ChatResponse> parts) {
-    Consumer<ModelAnswer> counts = calls.askInEffect();
+    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
     return new MessageAggregator().aggregate(parts, whole -> counts.accept(RecordedResponses.write(whole)));
   }
 

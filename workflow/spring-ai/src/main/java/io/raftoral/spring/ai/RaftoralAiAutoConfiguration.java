@@ -2,6 +2,7 @@ package io.raftoral.spring.ai;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationPredicate;
+import io.micrometer.observation.ObservationRegistry;
 import io.raftoral.agents.Budget;
 import io.raftoral.agents.Budgets;
 import io.raftoral.agents.ModelAnswer;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -32,7 +34,11 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Gives workflow classes chat clients, models and memories that are fit for workflows. */
-@AutoConfiguration
+@AutoConfiguration(
+    afterName = {
+      "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",
+      "io.raftoral.spring.boot.RaftoralTracingAutoConfiguration"
+    })
 @ConditionalOnClass(ChatClient.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(RaftoralAiProperties.class)
@@ -82,6 +88,18 @@ public final class RaftoralAiAutoConfiguration {
     CostMeter raftoralCostMeter(ObjectProvider<MeterRegistry> registry) {
       return new CostMeter(registry);
     }
+  }
+
+  /** Without one, models tell nobody of their calls. It comes too late to switch on traces. */
+  @Bean
+  @ConditionalOnMissingBean
+  ObservationRegistry raftoralObservationRegistry() {
+    return ObservationRegistry.create();
+  }
+
+  @Bean
+  static BeanPostProcessor raftoralForeignCalls(ObjectProvider<DurableChat> durable) {
+    return new ForeignCalls(() -> durable.getObject().models()).registration();
   }
 
   @Bean

@@ -6,7 +6,6 @@ import static io.raftoral.agents.scripted.ScriptedReply.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.openai.errors.InternalServerException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.agents.AnswerPart;
@@ -99,8 +98,8 @@ class SpringServiceTest {
       var run = client.start(SupportAgent::run, id, "my money, please");
       run.signal(SupportAgent::approve, "ada-1");
       assertThat(run.result()).isEqualTo("You have your money back.");
-      // Three answers and one fault: the library has not tried again by itself.
-      assertThat(PROVIDER.requests()).hasSize(4);
+      assertThat(PROVIDER.requests()).as("three answers and a fault").hasSize(4);
+      assertThat(client.history(id).filter(each -> each.name().equals("model"))).as("the fault was not hidden by a retry of the library").hasSize(4);
     }
     assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
     assertThat(meters.get("raftoral.ai.cost").tag("gen_ai.response.model", "scripted").tag("currency", "USD").counter().count()).isPositive();
@@ -140,7 +139,8 @@ class SpringServiceTest {
   void theApplicationsOwnChatsAreAsTheyWere() {
     AssistantMessage before = new AssistantMessage("hello");
     ChatClient.ChatClientRequestSpec question = others.build().prompt("hi").messages(before, before, new UserMessage("and?"));
-    assertThatThrownBy(() -> question.call().content()).isInstanceOf(InternalServerException.class);
+    PROVIDER.reset();
     assertThat(question.call().content()).contains("money");
+    assertThat(PROVIDER.requests()).as("a fault, and the library's own retry").hasSize(2);
   }
 }

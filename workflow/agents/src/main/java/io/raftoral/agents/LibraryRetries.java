@@ -1,0 +1,213 @@
+package io.raftoral.agents;
+
+import io.raftoral.workflow.ConfigurationException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes a library's own retries out of a model. They would multiply the attempts of {@link ModelCalls}, keep a side effect busy, and die with
+ * its node.
+ *
+ * <p>Libraries fix them when a model is built, and have no way to make a changed copy. So this class makes one, field by field: it shares the
+ * connections and listeners of the original, which stays as it is for the rest of the application. Only classes of the library are copied,
+ * since they keep no state of their own; a model with retries within a class of the application is refused. Decision 0035 has the
+ * alternatives.
+ */
+public final class LibraryRetries {
+  /** What LangChain4j's providers call their setting. */
+  private static final Set<String> COUNTS = Set.of("maxRetries", "maximumRetries");
+
+  /** The clients that OpenAI and Anthropic publish. */
+  private static final List<String> CLIENTS = List.of("com.openai.client.", "com.anthropic.client.");
+
+  /** How deep models are looked for within others. */
+  private static final int MAX_DEPTH = 8;
+
+  private final String library;
+  private final List<Class<?>> models;
+  private final UnaryOperator<Object> setting;
+  private final UnaryOperator<Object> target;
+  private final String advice;
+
+  /** Each run asks for the same few models. */
+  private final Map<Object, Object> copies = Collections.synchronizedMap(new WeakHashMap<>());
+
+  /**
+   * For the models of one library.
+   *
+   * @param library how the names of its classes begin
+   * @param models its interfaces for models
+   * @param setting gives what a field of a model holds without retries, or the same object if it has none
+   * @param target gives the model behind a proxy, or the same object
+   * @param advice how users switch the retries off
+   */
+  public LibraryRetries(String library, List<Class<?>> models, UnaryOperator<Object> setting, UnaryOperator<Object> target, String advice) {
+    this.library = library;
+    this.models = List.copyOf(models);
+    this.setting = setting;
+    this.target = target;
+    this.advice = advice;
+  }
+
+  /**
+   * A model that sends one request for each call: the same one, or a copy.
+   *
+   * @throws ConfigurationException if it has retries that cannot be taken out
+   */
+  public <M> M off(Class<M> kind, M model) {
+    try {
+      if (!isOfLibrary(model.getClass())) {
+        check(model, model, 0);
+        return model;
+      }
+      Object copy = copies.get(model);
+      if (copy == null) {
+        Map<Field, Object> changes = changes(model);
+        if (changes.isEmpty()) {
+          return model;
+        }
+        copy = copy(model, changes);
+        copies.put(model, copy);
+      }
+      return kind.cast(copy);
+    } catch (ReflectiveOperationException closed) {
+      throw new ConfigurationException("the retries of model " + model.getClass().getName() + " cannot be switched off for workflows: " + advice, closed);
+    }
+  }
+
+  private boolean isOfLibrary(Class<?> type) {
+    return type.getName().startsWith(library);
+  }
+
+  /** Looks for retries in what may be a model, or hold some. */
+  private void check(Object outer, @Nullable Object value, int depth) throws ReflectiveOperationException {
+    if (value == null || depth > MAX_DEPTH) {
+      return;
+    }
+    Collection<?> inner =
+        switch (value) {
+          case Collection<?> all -> all;
+          case Map<?, ?> all -> all.values();
+          case Object[] all -> Arrays.asList(all);
+          default -> models.stream().anyMatch(kind -> kind.isInstance(value)) ? partsWithoutRetries(outer, target.apply(value)) : List.of();
+        };
+    for (Object each : inner) {
+      // Collections of other things may be large.
+      if (each != null && value instanceof Collection<?> && models.stream().noneMatch(kind -> kind.isInstance(each))) {
+        return;
+      }
+      check(outer, each, depth + 1);
+    }
+  }
+
+  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model) throws ReflectiveOperationException {
+    if (!changes(model).isEmpty()) {
+      throw new ConfigurationException(
+          "model " + outer.getClass().getName() + " asks by a " + libraryClass(model).getSimpleName() + " that repeats failed requests by itself,"
+              + " beside the durable retries of workflows; within a class of the application that cannot be changed for workflows alone: " + advice);
+    }
+    List<@Nullable Object> parts = new ArrayList<>();
+    for (Field each : fields(model.getClass())) {
+      if (!isOfLibrary(each.getDeclaringClass()) && each.trySetAccessible()) {
+        parts.add(each.get(model));
+      }
+    }
+    return parts;
+  }
+
+  private Class<?> libraryClass(Object model) {
+    Class<?> type = model.getClass();
+    while (!isOfLibrary(type) && type.getSuperclass() != null) {
+      type = type.getSuperclass();
+    }
+    return type;
+  }
+
+  /** The fields that make a model repeat requests, with values that do not. */
+  private Map<Field, Object> changes(Object model) throws ReflectiveOperationException {
+    Map<Field, Object> changes = new LinkedHashMap<>();
+    for (Field field : fields(model.getClass())) {
+      Object value = isOfLibrary(field.getDeclaringClass()) ? open(field).get(model) : null;
+      if (value instanceof Integer count) {
+        if (count > 0 && COUNTS.contains(field.getName())) {
+          changes.put(field, 0);
+        }
+      } else if (value != null) {
+        Object without = CLIENTS.stream().anyMatch(field.getType().getName()::startsWith) ? client(field.getType(), value) : setting.apply(value);
+        if (!without.equals(value)) {
+          changes.put(field, without);
+        }
+      }
+    }
+    return changes;
+  }
+
+  /** These clients can make views of themselves with other options. */
+  private static Object client(Class<?> type, Object client) throws ReflectiveOperationException {
+    List<Object> builders = new ArrayList<>();
+    Method withOptions = type.getMethod("withOptions", Consumer.class);
+    withOptions.invoke(client, (Consumer<Object>) builders::add);
+    if (builders.isEmpty() || call(call(builders.getFirst(), "build"), "maxRetries").equals(0)) {
+      return client;
+    }
+    Method maxRetries = builders.getFirst().getClass().getMethod("maxRetries", int.class);
+    return withOptions.invoke(
+        client,
+        (Consumer<Object>)
+            options -> {
+              try {
+                maxRetries.invoke(options, 0);
+              } catch (ReflectiveOperationException closed) {
+                throw new IllegalStateException(closed);
+              }
+            });
+  }
+
+  private static Object call(Object on, String method) throws ReflectiveOperationException {
+    return on.getClass().getMethod(method).invoke(on);
+  }
+
+  /** Made as libraries for serialization make objects, without a constructor of its class. */
+  private static Object copy(Object model, Map<Field, Object> changes) throws ReflectiveOperationException {
+    Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
+    Constructor<?> blank =
+        (Constructor<?>)
+            factory
+                .getMethod("newConstructorForSerialization", Class.class, Constructor.class)
+                .invoke(factory.getMethod("getReflectionFactory").invoke(null), model.getClass(), Object.class.getConstructor());
+    Object copy = blank.newInstance();
+    for (Field field : fields(model.getClass())) {
+      open(field).set(copy, changes.containsKey(field) ? changes.get(field) : field.get(model));
+    }
+    return copy;
+  }
+
+  private static Field open(Field field) throws IllegalAccessException {
+    if (!field.trySetAccessible()) {
+      throw new IllegalAccessException(field + " is in a module that is not open");
+    }
+    return field;
+  }
+
+  private static List<Field> fields(Class<?> of) {
+    List<Field> fields = new ArrayList<>();
+    for (Class<?> type = of; type != null; type = type.getSuperclass()) {
+      Arrays.stream(type.getDeclaredFields()).filter(each -> !Modifier.isStatic(each.getModifiers())).forEach(fields::add);
+    }
+    return fields;
+  }
+}

@@ -1,0 +1,103 @@
+package io.raftoral.langchain4j;
+
+import dev.langchain4j.model.chat.request.ChatRequest;
+import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
+import io.raftoral.agents.ModelAnswer;
+import io.raftoral.agents.ModelCalls;
+import io.raftoral.workflow.Workflow;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model of other beans: within a side effect its calls count for the run, and everywhere else it is the plain one. A proxy, since the
+ * library's interfaces have a dozen ways to ask, and get more with each release.
+ */
+final class CountedModel implements InvocationHandler {
+  private static final Set<String> ASKING = Set.of("chat", "doChat", "chatAsync", "doChatAsync");
+
+  private final Object plain;
+  private final ModelCalls calls;
+
+  private CountedModel(Object plain, ModelCalls calls) {
+    this.plain = plain;
+    this.calls = calls;
+  }
+
+  static <M> M of(Class<M> kind, M model, ModelCalls calls) {
+    return proxy(kind, new CountedModel(plain(kind, model), calls));
+  }
+
+  /** The model that is counted, or the same one. */
+  static <M> M plain(Class<M> kind, M model) {
+    return Proxy.isProxyClass(model.getClass()) && Proxy.getInvocationHandler(model) instanceof CountedModel counted ? kind.cast(counted.plain) : model;
+  }
+
+  private static <T> T proxy(Class<T> kind, InvocationHandler handler) {
+    return kind.cast(Proxy.newProxyInstance(kind.getClassLoader(), new Class<?>[] {kind}, handler));
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+    if (method.getName().equals("equals") && arguments != null) {
+      return proxy.getClass().isInstance(arguments[0]) && equals(Proxy.getInvocationHandler(arguments[0]));
+    }
+    if (!ASKING.contains(method.getName()) || arguments == null) {
+      return call(plain, method, arguments);
+    }
+    if (ModelCalls.areRecorded()) {
+      throw new IllegalStateException(
+          "workflow code has asked a model that is only counted, and would do so on every node: take DurableServices.model for it");
+    }
+    if (!Workflow.isEffect() || ModelCalls.areCountedByCaller()) {
+      return call(plain, method, arguments);
+    }
+    if (!(arguments[0] instanceof ChatRequest)) {
+      // The short forms make a request and come back here; their own results have no tokens.
+      return InvocationHandler.invokeDefault(proxy, method, arguments);
+    }
+    return counted(method, arguments.clone(), calls.askIn(Workflow.effect()));
+  }
+
+  private @Nullable Object counted(Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
+    Consumer<@Nullable Object> answered =
+        value -> {
+          if (value instanceof ChatResponse response) {
+            counts.accept(RecordedModel.write(response));
+          }
+        };
+    if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
+      arguments[arguments.length - 1] =
+          proxy(
+              StreamingChatResponseHandler.class,
+              (any, told, parts) -> {
+                answered.accept(parts == null ? null : parts[0]);
+                return call(handler, told, parts);
+              });
+    }
+    Object result = ModelCalls.countedByCaller(() -> call(plain, method, arguments));
+    answered.accept(result);
+    return result instanceof CompletableFuture<?> later ? later.whenComplete((response, failed) -> answered.accept(response)) : result;
+  }
+
+  private static @Nullable Object call(Object on, Method method, Object @Nullable [] arguments) {
+    try {
+      return method.invoke(on, arguments);
+    } catch (InvocationTargetException failed) {
+      switch (failed.getCause()) {
+        case RuntimeException unchecked -> throw unchecked;
+        case Error error -> throw error;
+        case null, default -> throw new UndeclaredThrowableException(failed.getCause());
+      }
+    } catch (IllegalAccessException closed) {
+      throw new IllegalStateException(closed);
+    }
+  }
+}

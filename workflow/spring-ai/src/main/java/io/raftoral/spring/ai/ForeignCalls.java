@@ -1,0 +1,90 @@
+package io.raftoral.spring.ai;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationHandler;
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.ObservationView;
+import io.raftoral.agents.ModelAnswer;
+import io.raftoral.agents.ModelCalls;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.Workflow;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.ai.chat.client.observation.ChatClientObservationContext;
+import org.springframework.ai.chat.model.ChatResponse;
+import org.springframework.ai.chat.observation.ChatModelObservationContext;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+
+/**
+ * Counts what other beans ask of models within a side effect, such as a tool with a model of its own. Their models are the application's,
+ * which no workflow has taken; but each of Spring AI's tells the application's {@link ObservationRegistry} of its calls.
+ */
+final class ForeignCalls implements ObservationHandler<Observation.Context> {
+  /** How many observations may lie between a client's and its model's: one for each advisor. */
+  private static final int MAX_PARENTS = 256;
+
+  /** Asked late: a post-processor is made before other beans. */
+  private final Supplier<ModelCalls> calls;
+
+  private record Counting(Consumer<ModelAnswer> counts) {}
+
+  ForeignCalls(Supplier<ModelCalls> calls) {
+    this.calls = calls;
+  }
+
+  /** Adds it to each registry. As a bean it would be added by the actuator alone, and to its own registry alone. */
+  BeanPostProcessor registration() {
+    return new BeanPostProcessor() {
+      @Override
+      public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof ObservationRegistry registry && !registry.equals(ObservationRegistry.NOOP)) {
+          registry.observationConfig().observationHandler(ForeignCalls.this);
+        }
+        return bean;
+      }
+    };
+  }
+
+  @Override
+  public boolean supportsContext(Observation.Context context) {
+    return context instanceof ChatModelObservationContext || context instanceof ChatClientObservationContext;
+  }
+
+  @Override
+  public void onStart(Observation.Context context) {
+    EffectContext effect = ModelCalls.areCountedByCaller() ? null : effect(context);
+    if (effect == null) {
+      return;
+    }
+    if (context instanceof ChatModelObservationContext) {
+      context.put(Counting.class, new Counting(calls.get().askIn(effect)));
+    } else {
+      context.put(EffectContext.class, effect);
+    }
+  }
+
+  /** Advisors take a stream to other threads, where the client's observation alone tells whose it is. */
+  private static @Nullable EffectContext effect(Observation.Context context) {
+    if (Workflow.isEffect()) {
+      return Workflow.effect();
+    }
+    ObservationView parent = context.getParentObservation();
+    for (int i = 0; i < MAX_PARENTS && parent != null; i++, parent = parent.getContextView().getParentObservation()) {
+      EffectContext effect = parent.getContextView().get(EffectContext.class);
+      if (effect != null) {
+        return effect;
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public void onStop(Observation.Context context) {
+    Counting counting = context.get(Counting.class);
+    ChatResponse response = context instanceof ChatModelObservationContext asked ? asked.getResponse() : null;
+    if (counting != null && response != null) {
+      counting.counts().accept(RecordedResponses.write(response));
+    }
+  }
+}

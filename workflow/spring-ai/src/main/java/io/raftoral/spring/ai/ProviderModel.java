@@ -1,0 +1,101 @@
+package io.raftoral.spring.ai;
+
+import io.raftoral.agents.LibraryRetries;
+import io.raftoral.agents.ModelCalls;
+import io.raftoral.workflow.ConfigurationException;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Objects;
+import org.springframework.ai.chat.client.ChatClient;
+import org.springframework.ai.chat.client.DefaultChatClient.DefaultChatClientRequestSpec;
+import org.springframework.ai.chat.client.DefaultChatClientBuilder;
+import org.springframework.ai.chat.model.ChatModel;
+import org.springframework.ai.chat.model.ChatResponse;
+import org.springframework.ai.chat.prompt.ChatOptions;
+import org.springframework.ai.chat.prompt.Prompt;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.core.retry.RetryPolicy;
+import org.springframework.core.retry.RetryTemplate;
+import org.springframework.util.backoff.BackOffExecution;
+import reactor.core.publisher.Flux;
+
+/** The application's model as workflows ask it: without retries of its own where Raftoral has durable ones, and counted by who asks. */
+final class ProviderModel implements ChatModel {
+  private static final LibraryRetries RETRIES =
+      new LibraryRetries(
+          "org.springframework.ai.",
+          List.of(ChatModel.class),
+          value -> value instanceof RetryTemplate template && repeats(template) ? new RetryTemplate(RetryPolicy.withMaxRetries(0)) : value,
+          model -> Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(model), model),
+          "set spring.ai.openai.max-retries, spring.ai.anthropic.max-retries or spring.ai.retry.max-attempts to 0, or build the model with"
+              + " maxRetries(0) or a RetryTemplate without retries");
+
+  private final ChatModel plain;
+  private final ChatModel once;
+
+  private ProviderModel(ChatModel plain) {
+    this.plain = plain;
+    once = RETRIES.off(ChatModel.class, plain);
+  }
+
+  static ProviderModel of(ChatModel model) {
+    return switch (model) {
+      case ProviderModel same -> same;
+      case DurableModel durable -> durable.provider();
+      default -> new ProviderModel(model);
+    };
+  }
+
+  /** A copy of a builder whose clients ask their model in this way. Spring AI has no method to change a builder's model. */
+  static ChatClient.Builder in(ChatClient.Builder plain) {
+    ChatClient.Builder copy = plain.clone();
+    try {
+      Field request = DefaultChatClientBuilder.class.getDeclaredField("defaultRequest");
+      Field model = DefaultChatClientRequestSpec.class.getDeclaredField("chatModel");
+      request.setAccessible(true);
+      model.setAccessible(true);
+      model.set(request.get(copy), of((ChatModel) model.get(request.get(copy))));
+      return copy;
+    } catch (ReflectiveOperationException | IllegalArgumentException changed) {
+      throw new ConfigurationException(
+          "the model of a " + copy.getClass().getName() + " cannot be made fit for workflows: use ChatClient.builder(model), of a release of"
+              + " Spring AI that docs/agents.md names",
+          changed);
+    }
+  }
+
+  private static boolean repeats(RetryTemplate template) {
+    return template.getRetryPolicy().getBackOff().start().nextBackOff() != BackOffExecution.STOP;
+  }
+
+  /** As the application has it. */
+  ChatModel plain() {
+    return plain;
+  }
+
+  private ChatModel present() {
+    return ModelCalls.areRepeatedByCaller() ? plain : once;
+  }
+
+  @Override
+  public ChatResponse call(Prompt prompt) {
+    return ModelCalls.countedByCaller(() -> present().call(prompt));
+  }
+
+  /** A stream's request begins with the subscription. */
+  @Override
+  public Flux<ChatResponse> stream(Prompt prompt) {
+    return Flux.from(
+        subscriber ->
+            ModelCalls.countedByCaller(
+                () -> {
+                  present().stream(prompt).subscribe(subscriber);
+                  return subscriber;
+                }));
+  }
+
+  @Override
+  public ChatOptions getOptions() {
+    return plain.getOptions();
+  }
+}

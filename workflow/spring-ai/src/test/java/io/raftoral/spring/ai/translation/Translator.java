@@ -1,0 +1,49 @@
+package io.raftoral.spring.ai.translation;
+
+import org.springframework.ai.chat.client.ChatClient;
+import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
+import org.springframework.ai.chat.memory.ChatMemory;
+import org.springframework.ai.chat.memory.MessageWindowChatMemory;
+import org.springframework.ai.openai.OpenAiChatModel;
+import org.springframework.ai.tool.annotation.Tool;
+import org.springframework.stereotype.Component;
+
+/** A tool that knows nothing of workflows, and asks a model. */
+@Component
+public class Translator {
+  static final String QUESTION = "translate";
+
+  private final ChatClient chat;
+  private final OpenAiChatModel model;
+
+  Translator(ChatClient.Builder chat, OpenAiChatModel model) {
+    this.chat = chat.build();
+    this.model = model;
+  }
+
+  @Tool(description = "Translates")
+  String translate(String way) {
+    return String.valueOf(
+        switch (way) {
+          case "client" -> chat.prompt(QUESTION).call().content();
+          case "model" -> model.call(QUESTION);
+          case "own client" -> ChatClient.create(model).prompt(QUESTION).call().content();
+          case "stream" -> chat.prompt(QUESTION).stream().content().blockLast();
+          // This advisor takes the request to another thread.
+          case "stream with memory" ->
+              chat.prompt(QUESTION)
+                  .advisors(MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build())
+                  .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, "c"))
+                  .stream()
+                  .content()
+                  .blockLast();
+          case "and fails" -> throw new IllegalStateException(model.call(QUESTION));
+          default -> {
+            for (int i = 0; i < 10; i++) {
+              model.call(QUESTION);
+            }
+            yield "never";
+          }
+        });
+  }
+}
