@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
@@ -43,8 +44,8 @@ public final class LibraryRetries {
   private final UnaryOperator<Object> target;
   private final String advice;
 
-  /** Each run asks for the same few models. */
-  private final Map<Object, Object> copies = Collections.synchronizedMap(new WeakHashMap<>());
+  /** Each run asks for the same few models; empty for those that need no copy. */
+  private final Map<Object, Optional<Object>> copies = Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
    * For the models of one library.
@@ -74,16 +75,11 @@ public final class LibraryRetries {
         check(model, model, 0);
         return model;
       }
-      Object copy = copies.get(model);
-      if (copy == null) {
+      if (!copies.containsKey(model)) {
         Map<Field, Object> changes = changes(model);
-        if (changes.isEmpty()) {
-          return model;
-        }
-        copy = copy(model, changes);
-        copies.put(model, copy);
+        copies.put(model, changes.isEmpty() ? Optional.empty() : Optional.of(copy(model, changes)));
       }
-      return kind.cast(copy);
+      return copies.getOrDefault(model, Optional.empty()).map(kind::cast).orElse(model);
     } catch (ReflectiveOperationException closed) {
       throw new ConfigurationException("the retries of model " + model.getClass().getName() + " cannot be switched off for workflows: " + advice, closed);
     }

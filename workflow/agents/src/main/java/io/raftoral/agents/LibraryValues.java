@@ -5,6 +5,7 @@ import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -34,6 +36,8 @@ public final class LibraryValues {
 
   /** Deeper than any provider nests; an object that holds itself has no end. */
   private static final int MAX_DEPTH = 16;
+
+  private static final int MAX_REFERENCE_BYTES = 128;
 
   private final ClassLoader loader;
 
@@ -94,7 +98,7 @@ public final class LibraryValues {
       case Character character -> marked("char", character.toString());
       case BigDecimal number -> marked("decimal", number.toString());
       case BigInteger number -> marked("integer", number.toString());
-      case byte[] bytes -> marked("bytes", Base64.getEncoder().encodeToString(bytes));
+      case byte[] bytes -> marked("bytes", Objects.requireNonNullElseGet(reference(bytes), () -> Base64.getEncoder().encodeToString(bytes)));
       case Instant time -> marked("instant", time.toString());
       case Duration time -> marked("duration", time.toString());
       case URI uri -> marked("uri", uri.toString());
@@ -107,6 +111,12 @@ public final class LibraryValues {
       case Record named -> record(named, depth);
       default -> throw new NoValueException(value);
     };
+  }
+
+  /** Where a library expects bytes, a {@linkplain LargeMedia reference} to them is in its ASCII. Null for other bytes. */
+  public static @Nullable String reference(byte[] bytes) {
+    String ascii = bytes.length < MAX_REFERENCE_BYTES ? new String(bytes, StandardCharsets.US_ASCII) : "";
+    return LargeMedia.isReferenceToBytes(ascii) ? ascii : null;
   }
 
   private static Map<String, @Nullable Object> marked(String kind, Object value) {
@@ -203,7 +213,7 @@ public final class LibraryValues {
       case "char" -> text.charAt(0);
       case "decimal" -> new BigDecimal(text);
       case "integer" -> new BigInteger(text);
-      case "bytes" -> Base64.getDecoder().decode(text);
+      case "bytes" -> LargeMedia.isReference(text) ? text.getBytes(StandardCharsets.US_ASCII) : Base64.getDecoder().decode(text);
       case "instant" -> Instant.parse(text);
       case "duration" -> Duration.parse(text);
       case "uri" -> URI.create(text);

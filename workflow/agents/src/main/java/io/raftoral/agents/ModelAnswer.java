@@ -3,6 +3,7 @@ package io.raftoral.agents;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,11 @@ public record ModelAnswer(
   /** The same answer at a price. */
   ModelAnswer at(@Nullable Cost changed) {
     return new ModelAnswer(model, id, tokens, messages, metadata, changed);
+  }
+
+  /** See {@link LargeMedia.Places}. Its own metadata goes into no request, but may have a medium once more. */
+  ModelAnswer change(UnaryOperator<String> change) {
+    return new ModelAnswer(model, id, tokens, messages.stream().map(each -> each.change(change)).toList(), LargeMedia.inMap(metadata, change), cost);
   }
 
   /**
@@ -68,7 +74,12 @@ public record ModelAnswer(
       List<ToolRequest> tools,
       @Nullable String finish,
       Map<String, @Nullable Object> metadata,
-      Map<String, @Nullable Object> details) {}
+      Map<String, @Nullable Object> details) {
+    /** See {@link LargeMedia.Places}. Arguments of tools stay, since workflow code needs them. */
+    public Message change(UnaryOperator<String> change) {
+      return new Message(text == null ? null : change.apply(text), tools, finish, LargeMedia.inMap(metadata, change), LargeMedia.inMap(details, change));
+    }
+  }
 
   /**
    * A tool that the model wants to be called.

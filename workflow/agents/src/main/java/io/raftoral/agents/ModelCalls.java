@@ -1,7 +1,9 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import java.time.Duration;
 import java.util.List;
@@ -22,8 +24,9 @@ import org.slf4j.LoggerFactory;
  * @param timeout of an attempt
  * @param budgets what answers cost, and how many there may be
  * @param listener is told each answer once, with its cost, by the node that has asked; for metrics
+ * @param media where that goes which is too large for a journal
  */
-public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, Consumer<ModelAnswer> listener) {
+public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, Consumer<ModelAnswer> listener, LargeMedia media) {
   /** The name of the side effect. */
   public static final String EFFECT = "model";
 
@@ -39,7 +42,7 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
 
   /** Leaves alone what no repetition can mend. */
   public ModelCalls {
-    List<String> hopeless = List.of(ModelRefusedException.class.getName(), BudgetExceededException.class.getName());
+    List<String> hopeless = List.of(ModelRefusedException.class.getName(), BudgetExceededException.class.getName(), MediaException.class.getName());
     retry = new RetryPolicy(
         retry.maxAttempts(),
         retry.initialBackoff(),
@@ -51,17 +54,27 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
 
   /** Calls without budgets. */
   public ModelCalls(RetryPolicy retry, Duration timeout) {
-    this(retry, timeout, Budgets.NONE, nobody -> {});
+    this(retry, timeout, Budgets.NONE, nobody -> {}, LargeMedia.NONE);
   }
 
   /** The same with budgets. */
   public ModelCalls withBudgets(Budgets changed) {
-    return new ModelCalls(retry, timeout, changed, listener);
+    return new ModelCalls(retry, timeout, changed, listener, media);
   }
 
   /** The same with a listener. */
   public ModelCalls withListener(Consumer<ModelAnswer> changed) {
-    return new ModelCalls(retry, timeout, budgets, changed);
+    return new ModelCalls(retry, timeout, budgets, changed, media);
+  }
+
+  /** The same with a store for what is too large for a journal. */
+  public ModelCalls withMedia(MediaStore store) {
+    return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store));
+  }
+
+  /** Messages that workflow code has, with references in place of what is large. A side effect keeps that, if there is any. */
+  public <T> T keep(T messages, LargeMedia.Places<T> places) {
+    return media.kept(messages, places, retry);
   }
 
   /**
@@ -116,25 +129,33 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
    *
    * @param news what the model has not seen before, for people who look at the run
    * @param call runs on the node that acts for the workflow
-   * @throws io.raftoral.workflow.SideEffectFailedException if the last attempt has failed, or a budget is used up
+   * @throws SideEffectFailedException if the last attempt has failed, or a budget is used up
+   * @throws MediaException if the answer is too large to be kept, or the store lacks a medium of the request
    */
   public ModelAnswer askAloud(List<ModelInput> news, StreamedCall call) {
-    return Workflow.context()
-        .<ModelAnswer>sideEffect(
-            EFFECT, ModelAnswer.class, attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
-        .withRetry(retry)
-        .withTimeout(timeout)
-        .withRecordedInput(ModelInput.brief(news))
-        .call();
+    try {
+      return Workflow.context()
+          .<ModelAnswer>sideEffect(
+              EFFECT, ModelAnswer.class, attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
+          .withRetry(retry)
+          .withTimeout(timeout)
+          .withRecordedInput(ModelInput.brief(news))
+          .call();
+    } catch (SideEffectFailedException | LimitExceededException failed) {
+      MediaException.throwIfCauseOf(failed);
+      throw failed;
+    }
   }
 
   private ModelAnswer attempt(EffectContext effect, Callable<ModelAnswer> call) throws Exception {
     budgets.check(effect);
+    ModelAnswer answer;
     try {
-      return answered(effect, call.call());
+      answer = answered(effect, call.call());
     } catch (Exception failed) {
       throw ProviderFailure.of(failed).told(failed);
     }
+    return media.fitted("the answer of model " + answer.model() + " to workflow " + effect.workflowId(), answer, ModelAnswer::change);
   }
 
   private ModelAnswer answered(EffectContext effect, ModelAnswer answer) {

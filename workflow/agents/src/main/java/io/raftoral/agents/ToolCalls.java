@@ -1,6 +1,8 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -25,15 +27,25 @@ public record ToolCalls(Set<String> repeatable) {
    * Calls a tool, or takes its result from the journal.
    *
    * @param arguments as JSON, for people who look at the run
-   * @param call runs on the node that acts for the workflow
-   * @throws io.raftoral.workflow.SideEffectFailedException if the tool threw an exception
+   * @param media takes what is large in the result
+   * @param call runs on the node that acts for the workflow; returns a text, or lists and maps as JSON has them
+   * @throws SideEffectFailedException if the tool threw an exception
    * @throws io.raftoral.workflow.OutcomeUnknownException if a node died meanwhile, and the tool may not be repeated
+   * @throws MediaException if the result is too large to be kept
    */
-  public String call(String tool, String arguments, Callable<String> call) {
-    return Workflow.context()
-        .<String>sideEffect("tool " + tool, String.class, attempt -> call.call())
-        .withDelivery(repeatable.contains(tool) ? Delivery.AT_LEAST_ONCE : Delivery.AT_MOST_ONCE)
-        .withRecordedInput(arguments)
-        .call();
+  public Object call(String tool, String arguments, LargeMedia media, Callable<Object> call) {
+    try {
+      return Workflow.context()
+          .<Object>sideEffect(
+              "tool " + tool,
+              Object.class,
+              attempt -> media.fitted("the result of tool " + tool + " of workflow " + attempt.workflowId(), call.call(), LargeMedia::inPlain))
+          .withDelivery(repeatable.contains(tool) ? Delivery.AT_LEAST_ONCE : Delivery.AT_MOST_ONCE)
+          .withRecordedInput(arguments)
+          .call();
+    } catch (SideEffectFailedException | LimitExceededException failed) {
+      MediaException.throwIfCauseOf(failed);
+      throw failed;
+    }
   }
 }

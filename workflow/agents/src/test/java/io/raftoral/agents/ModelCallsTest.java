@@ -33,7 +33,7 @@ class ModelCallsTest {
           (context, question) -> {
             try {
               String first = ModelCalls.DEFAULT.ask(List.of(ModelInput.of("user", question)), () -> say("first")).messages().getFirst().text();
-              String found = new ToolCalls(Set.of("read")).call(question, "{}", () -> tool(question));
+              String found = (String) new ToolCalls(Set.of("read")).call(question, "{}", LargeMedia.NONE, () -> tool(question));
               return first + " " + found + " " + ModelCalls.DEFAULT.ask(List.of(ModelInput.ofTool(question, "1", found)), () -> say("second")).model();
             } catch (OutcomeUnknownException unknown) {
               return "a person looks at it";

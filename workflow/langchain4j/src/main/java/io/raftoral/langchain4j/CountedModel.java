@@ -2,6 +2,7 @@ package io.raftoral.langchain4j;
 
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
+import dev.langchain4j.model.chat.response.CompleteResponse;
 import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
@@ -13,6 +14,7 @@ import java.lang.reflect.Proxy;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,7 @@ final class CountedModel implements InvocationHandler {
   }
 
   private static <T> T proxy(Class<T> kind, InvocationHandler handler) {
-    return kind.cast(Proxy.newProxyInstance(kind.getClassLoader(), new Class<?>[] {kind}, handler));
+    return kind.cast(Proxy.newProxyInstance(CountedModel.class.getClassLoader(), new Class<?>[] {kind}, handler));
   }
 
   @Override
@@ -69,22 +71,35 @@ final class CountedModel implements InvocationHandler {
   private @Nullable Object counted(Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
     Consumer<@Nullable Object> answered =
         value -> {
-          if (value instanceof ChatResponse response) {
+          if ((value instanceof CompleteResponse event ? event.chatResponse() : value) instanceof ChatResponse response) {
             counts.accept(RecordedModel.write(response));
           }
         };
     if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
-      arguments[arguments.length - 1] =
-          proxy(
-              StreamingChatResponseHandler.class,
-              (any, told, parts) -> {
-                answered.accept(parts == null ? null : parts[0]);
-                return call(handler, told, parts);
-              });
+      arguments[arguments.length - 1] = overheard(StreamingChatResponseHandler.class, handler, answered);
     }
     Object result = ModelCalls.countedByCaller(() -> call(plain, method, arguments));
     answered.accept(result);
-    return result instanceof CompletableFuture<?> later ? later.whenComplete((response, failed) -> answered.accept(response)) : result;
+    return switch (result) {
+      case CompletableFuture<?> later -> later.whenComplete((response, failed) -> answered.accept(response));
+      case Flow.Publisher<?> events -> (Flow.Publisher<Object>) subscriber -> events.subscribe(overheard(subscriber, answered));
+      case null, default -> result;
+    };
+  }
+
+  @SuppressWarnings("unchecked") // it takes what the other one takes
+  private static Flow.Subscriber<Object> overheard(Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
+    return overheard(Flow.Subscriber.class, subscriber, answered);
+  }
+
+  /** A listener that passes on all that it is told. */
+  private static <T> T overheard(Class<T> kind, T listener, Consumer<@Nullable Object> answered) {
+    return proxy(
+        kind,
+        (any, told, parts) -> {
+          answered.accept(parts == null ? null : parts[0]);
+          return call(listener, told, parts);
+        });
   }
 
   private static @Nullable Object call(Object on, Method method, Object @Nullable [] arguments) {

@@ -1,6 +1,7 @@
 package io.raftoral.langchain4j;
 
 import dev.langchain4j.agent.tool.ToolSpecification;
+import dev.langchain4j.data.message.ChatMessage;
 import dev.langchain4j.model.chat.ChatModel;
 import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.service.AiServices;
@@ -9,12 +10,14 @@ import dev.langchain4j.service.tool.ToolArgumentsErrorHandler;
 import dev.langchain4j.service.tool.ToolErrorHandlerResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.langchain4j.service.tool.ToolService;
+import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -53,6 +56,8 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
                   if (context.rawError() instanceof ServiceTool.ElsewhereException left) {
                     throw left;
                   }
+                  MediaException.throwIfCauseOf(context.rawError());
+                  MediaException.throwIfCauseOf(error);
                   return switch (error) {
                     case WorkflowCancelledException cancelled -> throw cancelled;
                     case OutcomeUnknownException unknown -> throw unknown;
@@ -72,7 +77,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
     Map<ToolSpecification, ToolExecutor> all = new LinkedHashMap<>();
     for (Object each : objects) {
       for (AiServiceTool tool : ToolService.findTools(each)) {
-        ServiceTool durable = new ServiceTool(tool.toolExecutor(), each, tools);
+        ServiceTool durable = new ServiceTool(tool.toolExecutor(), each, this);
         all.put(ServiceTool.marked(tool.toolSpecification()), durable);
       }
     }
@@ -101,6 +106,12 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
     return new RecordedModel(model, RecordedModel.RETRIES.off(ChatModel.class, model), models);
   }
 
+  /** Messages for the input of the next run, in workflow code. A side effect puts what is large into the store, if there is one. */
+  @AllowNondeterminism(reason = "the store is used by a side effect", callees = true)
+  public MessageLog log(List<ChatMessage> messages) {
+    return MessageLog.of(models.keep(messages, MessageMedia::change));
+  }
+
   /**
    * A model for other objects, such as tools that ask one of their own. What they ask within a side effect counts for the budgets and costs of
    * its run; everywhere else it is the plain one. Workflows may be given it too.
@@ -109,7 +120,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
     return CountedModel.of(ChatModel.class, plain instanceof RecordedModel recorded ? recorded.plain() : plain, models);
   }
 
-  /** The same for a model that answers bit by bit, to a handler. */
+  /** The same for a model that answers bit by bit. */
   public StreamingChatModel counted(StreamingChatModel plain) {
     return CountedModel.of(StreamingChatModel.class, plain, models);
   }

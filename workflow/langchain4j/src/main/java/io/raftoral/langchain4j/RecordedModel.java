@@ -69,12 +69,17 @@ final class RecordedModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(calls.askAloud(news(request), said -> write(ask(request, said))));
+      return read(calls.askAloud(news(request), said -> write(ask(restored(request), said))));
     }
     if (Workflow.isEffect()) {
-      return CountedModel.of(ChatModel.class, model, calls).chat(request);
+      return CountedModel.of(ChatModel.class, model, calls).chat(restored(request));
     }
     throw new ServiceTool.ElsewhereException("the model");
+  }
+
+  /** A request as its provider is to get it: with what its references stand for. */
+  private ChatRequest restored(ChatRequest request) {
+    return ChatRequest.builder().messages(MessageMedia.change(request.messages(), calls.media()::restored)).parameters(request.parameters()).build();
   }
 
   private ChatResponse ask(ChatRequest request, Consumer<String> said) throws Exception {
@@ -88,12 +93,16 @@ final class RecordedModel implements ChatModel {
       switch (each) {
         case AiMessage said -> news.clear();
         case SystemMessage system -> news.add(ModelInput.of("system", system.text()));
-        case UserMessage user -> news.add(ModelInput.of("user", user.contents().stream().map(RecordedModel::text).collect(joining("\n"))));
-        case ToolExecutionResultMessage tool -> news.add(ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.text())));
+        case UserMessage user -> news.add(ModelInput.of("user", text(user.contents())));
+        case ToolExecutionResultMessage tool -> news.add(ModelInput.ofTool(tool.toolName(), text(tool.id()), text(tool.contents())));
         default -> news.add(ModelInput.of("user", each.toString()));
       }
     }
     return news;
+  }
+
+  private static String text(List<Content> contents) {
+    return contents.stream().map(RecordedModel::text).collect(joining("\n"));
   }
 
   private static String text(Content content) {
@@ -117,19 +126,20 @@ final class RecordedModel implements ChatModel {
 
   // ---------------------------------------------------------------------------------------------- records
 
+  static ModelAnswer.Message write(AiMessage said, @Nullable FinishReason finish) {
+    return new ModelAnswer.Message(
+        said.text(),
+        said.toolExecutionRequests().stream()
+            .map(each -> new ModelAnswer.ToolRequest(text(each.id()), "function", each.name(), text(each.arguments())))
+            .toList(),
+        finish == null ? null : finish.name(),
+        VALUES.writeAll(MessageMedia.withPlainImages(said.attributes())),
+        said.thinking() == null ? Map.of() : Map.of(THINKING, said.thinking()));
+  }
+
   static ModelAnswer write(ChatResponse response) {
-    AiMessage said = response.aiMessage();
     TokenUsage usage = response.tokenUsage();
-    Map<String, @Nullable Object> details = said.thinking() == null ? Map.of() : Map.of(THINKING, said.thinking());
-    ModelAnswer.Message message =
-        new ModelAnswer.Message(
-            said.text(),
-            said.toolExecutionRequests().stream()
-                .map(each -> new ModelAnswer.ToolRequest(text(each.id()), "function", each.name(), text(each.arguments())))
-                .toList(),
-            response.finishReason() == null ? null : response.finishReason().name(),
-            VALUES.writeAll(said.attributes()),
-            details);
+    ModelAnswer.Message message = write(response.aiMessage(), response.finishReason());
     ModelAnswer.Tokens tokens =
         usage == null
             ? ModelAnswer.Tokens.NONE
@@ -146,21 +156,23 @@ final class RecordedModel implements ChatModel {
     return count == null ? 0 : count;
   }
 
+  static AiMessage read(ModelAnswer.Message message) {
+    return AiMessage.builder()
+        .text(message.text())
+        .thinking(message.details().get(THINKING) instanceof String thinking ? thinking : null)
+        .toolExecutionRequests(
+            message.tools().stream()
+                .map(each -> ToolExecutionRequest.builder().id(each.id()).name(each.name()).arguments(each.arguments()).build())
+                .toList())
+        .attributes(MessageMedia.withImages(VALUES.readAll(message.metadata())))
+        .build();
+  }
+
   static ChatResponse read(ModelAnswer answer) {
     ModelAnswer.Message message = answer.messages().getFirst();
-    AiMessage said =
-        AiMessage.builder()
-            .text(message.text())
-            .thinking(message.details().get(THINKING) instanceof String thinking ? thinking : null)
-            .toolExecutionRequests(
-                message.tools().stream()
-                    .map(each -> ToolExecutionRequest.builder().id(each.id()).name(each.name()).arguments(each.arguments()).build())
-                    .toList())
-            .attributes(VALUES.readAll(message.metadata()))
-            .build();
     ModelAnswer.Tokens tokens = answer.tokens();
     return ChatResponse.builder()
-        .aiMessage(said)
+        .aiMessage(read(message))
         .id(answer.id())
         .modelName(answer.model())
         .tokenUsage(new TokenUsage((int) tokens.said(), (int) tokens.output(), (int) tokens.total()))

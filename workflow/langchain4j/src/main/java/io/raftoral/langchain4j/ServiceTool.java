@@ -2,12 +2,14 @@ package io.raftoral.langchain4j;
 
 import dev.langchain4j.agent.tool.ToolExecutionRequest;
 import dev.langchain4j.agent.tool.ToolSpecification;
+import dev.langchain4j.data.message.Content;
+import dev.langchain4j.data.message.TextContent;
+import dev.langchain4j.data.message.ToolExecutionResultMessage;
 import dev.langchain4j.exception.ToolExecutionException;
 import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import io.raftoral.agents.ModelCalls;
-import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.weave.Twin;
@@ -22,12 +24,12 @@ final class ServiceTool implements ToolExecutor {
   private static final String MARK = "raftoral";
 
   private final ToolExecutor tool;
-  private final ToolCalls calls;
+  private final DurableServices durable;
   private final boolean isWorkflowCode;
 
-  ServiceTool(ToolExecutor tool, Object object, ToolCalls calls) {
+  ServiceTool(ToolExecutor tool, Object object, DurableServices durable) {
     this.tool = tool;
-    this.calls = calls;
+    this.durable = durable;
     Class<?> type = object.getClass();
     isWorkflowCode = type.isAnnotationPresent(WovenClass.class) || Twin.original(type) != type;
   }
@@ -84,10 +86,24 @@ final class ServiceTool implements ToolExecutor {
       }
     }
     try {
-      String result = calls.call(request.name(), request.arguments(), () -> tool.executeWithContext(request, context).resultText());
-      return ToolExecutionResult.builder().resultText(result).build();
+      return read(
+          durable.tools().call(request.name(), request.arguments(), durable.models().media(), () -> write(tool.executeWithContext(request, context))));
     } catch (SideEffectFailedException failed) {
       throw new ToolExecutionException(failed.failureMessage());
     }
+  }
+
+  /** A text, as most results are; one with images or several parts as a message. */
+  private static Object write(ToolExecutionResult result) {
+    List<Content> contents = result.resultContents();
+    return contents.size() == 1 && contents.getFirst() instanceof TextContent only
+        ? only.text()
+        : MessageMedia.plain(ToolExecutionResultMessage.builder().contents(contents).build());
+  }
+
+  private static ToolExecutionResult read(Object plain) {
+    return plain instanceof String text
+        ? ToolExecutionResult.builder().resultText(text).build()
+        : ToolExecutionResult.builder().resultContents(((ToolExecutionResultMessage) MessageMedia.message(plain)).contents()).build();
   }
 }

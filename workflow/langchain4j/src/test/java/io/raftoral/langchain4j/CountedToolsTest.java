@@ -25,6 +25,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -54,6 +55,26 @@ class CountedToolsTest {
     TokenStream answer(String question);
   }
 
+  private record Listener(CompletableFuture<String> whole) implements Flow.Subscriber<String> {
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(String part) {}
+
+    @Override
+    public void onError(Throwable failed) {
+      whole.completeExceptionally(failed);
+    }
+
+    @Override
+    public void onComplete() {
+      whole.complete("heard");
+    }
+  }
+
   /** Knows nothing of workflows. */
   static class Translator {
     private final ChatModel model;
@@ -77,6 +98,11 @@ class CountedToolsTest {
               .onCompleteResponse(response -> whole.complete(response.aiMessage().text()))
               .onError(whole::completeExceptionally)
               .start();
+          yield whole.join();
+        }
+        case "publisher" -> {
+          CompletableFuture<String> whole = new CompletableFuture<>();
+          streaming.chat(QUESTION).subscribe(new Listener(whole));
           yield whole.join();
         }
         case "and fails" -> throw new IllegalStateException(model.chat(QUESTION));
@@ -118,7 +144,7 @@ class CountedToolsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"model", "service", "future", "stream", "and fails"})
+  @ValueSource(strings = {"model", "service", "future", "stream", "publisher", "and fails"})
   void eachRequestCountsOnce(String way) {
     assertThat(cluster.start(Writer::run, "w", way).result()).isEqualTo("done");
     assertThat(provider.requests()).hasSize(3);

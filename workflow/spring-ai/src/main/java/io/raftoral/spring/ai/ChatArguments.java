@@ -22,7 +22,7 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
           case ChatClient.Builder builder -> durable.builder(builder);
           case ChatClient client -> durable.builder(client.mutate()).build();
           case ChatModel model -> durable.model(model);
-          case ChatMemory memory -> DurableChat.memory(memory);
+          case ChatMemory memory -> durable.memory(memory);
           case ToolCallbackProvider tools when parameter == ToolCallbackProvider.class -> DurableChat.tools(tools);
           default -> bean;
         };

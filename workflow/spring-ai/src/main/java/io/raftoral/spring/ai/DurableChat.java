@@ -55,7 +55,7 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   /** A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that left one. */
   ChatClient.Builder builder(ChatClient.Builder plain) {
     return ProviderModel.in(plain)
-        .defaultAdvisors(new WorkflowBoundary(tools, aloud), new ModelStep(models))
+        .defaultAdvisors(new WorkflowBoundary(this), new ModelStep(models))
         .defaultAdvisors(advisors -> advisors.param(WorkflowBoundary.OWNED, true));
   }
 
@@ -70,8 +70,8 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    * @param outside what is used where no workflow runs
    * @throws ConfigurationException if {@code outside} is no {@link MessageWindowChatMemory}: see {@link #memory(Supplier)}
    */
-  public static ChatMemory memory(ChatMemory outside) {
-    return outside instanceof RunMemory ? outside : new RunMemory(outside, RunMemory.like(outside));
+  public ChatMemory memory(ChatMemory outside) {
+    return outside instanceof RunMemory ? outside : new RunMemory(outside, RunMemory.like(outside), models);
   }
 
   /**
@@ -80,12 +80,12 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    * @param fresh makes an empty one, which keeps its messages in this process alone
    */
   @AllowNondeterminism(reason = "each run has its own", callees = true)
-  public static ChatMemory memory(Supplier<? extends ChatMemory> fresh) {
-    return new RunMemory(fresh.get(), fresh);
+  public ChatMemory memory(Supplier<? extends ChatMemory> fresh) {
+    return new RunMemory(fresh.get(), fresh, models);
   }
 
   /** A memory that belongs to the run and keeps its last 20 messages. */
-  public static ChatMemory memory() {
+  public ChatMemory memory() {
     return memory(() -> MessageWindowChatMemory.builder().build());
   }
 

@@ -22,6 +22,10 @@ final class DurableModel implements ChatModel {
     return model;
   }
 
+  private Prompt restored(Prompt prompt) {
+    return RecordedResponses.restored(prompt, calls.media());
+  }
+
   private static boolean counts() {
     return Workflow.isEffect() && !ModelCalls.areCountedByCaller();
   }
@@ -29,9 +33,9 @@ final class DurableModel implements ChatModel {
   @Override
   public ChatResponse call(Prompt prompt) {
     if (ModelCalls.areRecorded()) {
-      return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.write(model.call(prompt))));
+      return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.write(model.call(restored(prompt)))));
     }
-    return counts() ? ModelStep.counted(calls, () -> model.call(prompt)) : model.plain().call(prompt);
+    return counts() ? ModelStep.counted(calls, () -> model.call(restored(prompt))) : model.plain().call(prompt);
   }
 
   @Override
@@ -41,9 +45,9 @@ final class DurableModel implements ChatModel {
           if (ModelCalls.areRecorded()) {
             return Flux.just(
                 RecordedResponses.read(
-                    calls.askAloud(ModelStep.news(prompt), said -> RecordedResponses.write(ModelStep.whole(model.stream(prompt), said)))));
+                    calls.askAloud(ModelStep.news(prompt), said -> RecordedResponses.write(ModelStep.whole(model.stream(restored(prompt)), said)))));
           }
-          return counts() ? ModelStep.countedStream(calls, model.stream(prompt)) : model.plain().stream(prompt);
+          return counts() ? ModelStep.countedStream(calls, model.stream(restored(prompt))) : model.plain().stream(prompt);
         });
   }
 

@@ -8,12 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.ai.chat.client.ChatClientRequest;
-import org.springframework.ai.chat.client.ChatClientMessageAggregator;
 import org.springframework.ai.chat.client.ChatClientResponse;
 import org.springframework.ai.chat.client.advisor.api.CallAdvisor;
 import org.springframework.ai.chat.client.advisor.api.CallAdvisorChain;
@@ -24,7 +23,6 @@ import org.springframework.ai.chat.messages.MessageType;
 import org.springframework.ai.chat.messages.ToolResponseMessage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
-import org.springframework.ai.chat.model.MessageAggregator;
 import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
@@ -53,7 +51,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
         return chain.nextCall(request);
       }
       Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-      ChatClientResponse response = chain.nextCall(request);
+      ChatClientResponse response = chain.nextCall(restored(request));
       counts.accept(RecordedResponses.write(answered(response)));
       return response;
     }
@@ -61,13 +59,17 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     // A chain is used up by a call, and there may be several attempts.
     ModelCalls.StreamedCall call =
         request.context().get(ALOUD) instanceof StreamAdvisorChain streaming
-            ? said -> RecordedResponses.write(whole(responses(streaming.copy((StreamAdvisor) this).nextStream(request)), said))
-            : said -> RecordedResponses.write(answered(chain.copy(this).nextCall(request)));
+            ? said -> RecordedResponses.write(whole(responses(streaming.copy((StreamAdvisor) this).nextStream(restored(request))), said))
+            : said -> RecordedResponses.write(answered(chain.copy(this).nextCall(restored(request))));
     ChatResponse response = RecordedResponses.read(calls.askAloud(news(request.prompt()), call));
     for (Generation each : response.getResults()) {
       each.getOutput().getToolCalls().forEach(wanted -> WorkflowTool.check(wanted.name(), offered));
     }
     return ChatClientResponse.builder().chatResponse(response).context(request.context()).build();
+  }
+
+  private ChatClientRequest restored(ChatClientRequest request) {
+    return new ChatClientRequest(RecordedResponses.restored(request.prompt(), calls.media()), request.context());
   }
 
   private static Flux<ChatResponse> responses(Flux<ChatClientResponse> parts) {
@@ -76,20 +78,17 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
 
   /** Waits for an answer that comes bit by bit. */
   static ChatResponse whole(Flux<ChatResponse> parts, Consumer<String> said) {
-    AtomicReference<@Nullable ChatResponse> whole = new AtomicReference<>();
-    Flux<ChatResponse> heard =
-        parts.doOnNext(
+    AnswerParts all = new AnswerParts();
+    parts
+        .doOnNext(
             part -> {
+              all.add(part);
               if (part.getResult() != null && part.getResult().getOutput().getText() != null) {
                 said.accept(part.getResult().getOutput().getText());
               }
-            });
-    new MessageAggregator().aggregate(heard, whole::set).blockLast();
-    ChatResponse answer = whole.get();
-    if (answer == null) {
-      throw new IllegalStateException("the model has sent no answer");
-    }
-    return answer;
+            })
+        .blockLast();
+    return all.whole();
   }
 
   @Override
@@ -99,8 +98,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       return chain.nextStream(request);
     }
     Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-    return new ChatClientMessageAggregator()
-        .aggregateChatClientResponse(chain.nextStream(request), whole -> counts.accept(RecordedResponses.write(answered(whole))));
+    return counting(chain.nextStream(restored(request)), ChatClientResponse::chatResponse, counts);
   }
 
   /** Asks within a side effect of the workflow's own. */
@@ -113,8 +111,15 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
 
   /** The same for an answer that comes bit by bit. */
   static Flux<ChatResponse> countedStream(ModelCalls calls, Flux<ChatResponse> parts) {
-    Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-    return new MessageAggregator().aggregate(parts, whole -> counts.accept(RecordedResponses.write(whole)));
+    return counting(parts, part -> part, calls.askIn(Workflow.effect()));
+  }
+
+  private static <T> Flux<T> counting(Flux<T> parts, Function<T, @Nullable ChatResponse> response, Consumer<ModelAnswer> counts) {
+    return Flux.defer(
+        () -> {
+          AnswerParts all = new AnswerParts();
+          return parts.doOnNext(part -> all.add(response.apply(part))).doOnComplete(() -> counts.accept(RecordedResponses.write(all.whole())));
+        });
   }
 
   private static ChatResponse answered(ChatClientResponse response) {

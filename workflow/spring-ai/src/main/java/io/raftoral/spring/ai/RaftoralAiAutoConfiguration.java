@@ -5,6 +5,8 @@ import io.micrometer.observation.ObservationPredicate;
 import io.micrometer.observation.ObservationRegistry;
 import io.raftoral.agents.Budget;
 import io.raftoral.agents.Budgets;
+import io.raftoral.agents.LargeMedia;
+import io.raftoral.agents.MediaStore;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.Spent;
@@ -14,6 +16,7 @@ import io.raftoral.spring.boot.WorkflowArgumentCustomizer;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.springframework.ai.chat.client.ChatClient;
@@ -49,7 +52,10 @@ public final class RaftoralAiAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   DurableChat raftoralDurableChat(
-      RaftoralAiProperties properties, ObjectProvider<RaftoralClient> client, ObjectProvider<Consumer<ModelAnswer>> listeners) {
+      RaftoralAiProperties properties,
+      ObjectProvider<RaftoralClient> client,
+      ObjectProvider<Consumer<ModelAnswer>> listeners,
+      ObjectProvider<MediaStore> stores) {
     RetryPolicy retry =
         new RetryPolicy(properties.attempts(), properties.backoff(), properties.maxBackoff(), List.of(), List.of(), JITTER);
     RaftoralAiProperties.TenantSettings tenant = properties.budget().tenant();
@@ -62,7 +68,19 @@ public final class RaftoralAiAutoConfiguration {
         new ModelCalls(retry, properties.timeout())
             .withBudgets(budgets)
             .withListener(answer -> listeners.orderedStream().forEach(each -> each.accept(answer)));
-    return new DurableChat(calls, new ToolCalls(properties.repeatableTools()), properties.stream());
+    MediaStore store = stores.getIfAvailable();
+    String directory = properties.media().directory();
+    if (store == null && directory != null && !directory.isBlank()) {
+      store = MediaStore.directory(Path.of(directory));
+    }
+    return new DurableChat(store == null ? calls : calls.withMedia(store), new ToolCalls(properties.repeatableTools()), properties.stream());
+  }
+
+  /** For what the application gives to runs, and gets from them. */
+  @Bean
+  @ConditionalOnMissingBean
+  LargeMedia raftoralLargeMedia(DurableChat durable) {
+    return durable.models().media();
   }
 
   /** Adds up what tenants spend. */

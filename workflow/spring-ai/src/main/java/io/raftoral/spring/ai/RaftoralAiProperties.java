@@ -28,6 +28,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param currency of all money here
  * @param prices of a million tokens, such as {@code prices.gpt-5-mini.input}, by the beginnings of the models' names
  * @param budget how much calls of models may take; a model that is asked when it is used up fails the run
+ * @param media where images, audio and texts are kept that are too large for a journal
  */
 @ConfigurationProperties("raftoral.ai")
 record RaftoralAiProperties(
@@ -39,8 +40,16 @@ record RaftoralAiProperties(
     @DefaultValue("false") boolean stream,
     @DefaultValue("USD") String currency,
     @DefaultValue Map<String, String> prices,
-    @DefaultValue BudgetSettings budget) {
+    @DefaultValue BudgetSettings budget,
+    @DefaultValue MediaSettings media) {
   private static final Set<String> PRICED = Set.of("input", "output", "cacheread", "cachewrite");
+
+  /**
+   * Of large media.
+   *
+   * @param directory which all nodes share; not used if the application has a bean of type MediaStore
+   */
+  record MediaSettings(@Nullable String directory) {}
 
   /**
    * How much calls of models may take.

@@ -1,14 +1,17 @@
 package io.raftoral.spring.ai;
 
+import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.LibraryValues;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.ai.chat.messages.AbstractMessage;
 import org.springframework.ai.chat.messages.AssistantMessage;
@@ -23,6 +26,7 @@ import org.springframework.ai.chat.metadata.DefaultUsage;
 import org.springframework.ai.chat.metadata.Usage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
+import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.content.Media;
 import org.springframework.ai.content.MediaContent;
 import org.springframework.util.MimeType;
@@ -123,10 +127,34 @@ final class RecordedResponses {
   private static Map<String, @Nullable Object> media(Media media) {
     Map<String, @Nullable Object> parts = new LinkedHashMap<>();
     parts.put("type", media.getMimeType().toString());
-    parts.put("data", media.getData() instanceof byte[] bytes ? bytes : media.getData().toString());
+    parts.put("data", media.getData() instanceof byte[] bytes ? bytes : data(media.getData().toString()));
     parts.put("id", media.getId());
     parts.put("name", media.getName());
     return parts;
+  }
+
+  /** A reference to bytes is written as bytes, so that these take its place again. */
+  private static Object data(String text) {
+    return LargeMedia.isReferenceToBytes(text) ? text.getBytes(StandardCharsets.US_ASCII) : text;
+  }
+
+  // ---------------------------------------------------------------------------------------------- large media
+
+  /** See {@link LargeMedia.Places}. What people have written is left alone: it is no reference, whatever it says. */
+  static Message change(Message message, UnaryOperator<String> change) {
+    Transcript.Entry before = entry(message);
+    boolean isAnswer = message instanceof AssistantMessage;
+    Transcript.Entry after =
+        new Transcript.Entry(
+            before.role(),
+            before.message().change(text -> isAnswer || !text.equals(message.getText()) ? change.apply(text) : text),
+            before.results().stream().map(each -> new Transcript.Result(each.id(), each.tool(), change.apply(each.said()))).toList());
+    return after.equals(before) ? message : message(after);
+  }
+
+  /** A prompt as its provider is to get it: with what its references stand for. */
+  static Prompt restored(Prompt prompt, LargeMedia media) {
+    return new Prompt(prompt.getInstructions().stream().map(each -> change(each, media::restored)).toList(), prompt.getOptions());
   }
 
   // ---------------------------------------------------------------------------------------------- reading
@@ -200,6 +228,11 @@ final class RecordedResponses {
       media.id(id);
     }
     media.name(String.valueOf(parts.get("name")));
-    return (parts.get("data") instanceof byte[] bytes ? media.data(bytes) : media.data(String.valueOf(parts.get("data")))).build();
+    if (parts.get("data") instanceof byte[] bytes) {
+      // Workflow code gets a reference as it gets a link: as a text.
+      String reference = LibraryValues.reference(bytes);
+      return (reference == null ? media.data(bytes) : media.data(reference)).build();
+    }
+    return media.data(String.valueOf(parts.get("data"))).build();
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.chat.messages.Message;
@@ -21,6 +22,7 @@ import org.springframework.ai.chat.messages.Message;
 final class RunMemory implements ChatMemory {
   private final ChatMemory outside;
   private final Supplier<? extends ChatMemory> fresh;
+  private final ModelCalls calls;
 
   /** By the context of the thread's run, of which every incarnation has its own. */
   private final Map<WorkflowContext, ChatMemory> runs = Collections.synchronizedMap(new WeakHashMap<>());
@@ -30,9 +32,10 @@ final class RunMemory implements ChatMemory {
    *
    * @param fresh makes an empty one for each run
    */
-  RunMemory(ChatMemory outside, Supplier<? extends ChatMemory> fresh) {
+  RunMemory(ChatMemory outside, Supplier<? extends ChatMemory> fresh, ModelCalls calls) {
     this.outside = outside;
     this.fresh = fresh;
+    this.calls = calls;
   }
 
   /**
@@ -44,7 +47,7 @@ final class RunMemory implements ChatMemory {
     if (!(memory instanceof MessageWindowChatMemory)) {
       throw new ConfigurationException(
           "the application's ChatMemory is a " + memory.getClass().getName() + ", which all runs would share: leave it out of the workflow's"
-              + " constructor, and make one there for each run, with DurableChat.memory(() -> …)");
+              + " constructor, take the DurableChat, and make one for each run with its memory(() -> …)");
     }
     try {
       Field field = MessageWindowChatMemory.class.getDeclaredField("maxMessages");
@@ -63,7 +66,12 @@ final class RunMemory implements ChatMemory {
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    present().add(conversation, messages);
+    present().add(conversation, ModelCalls.areRecorded() ? calls.keep(messages, RunMemory::besideTexts) : messages);
+  }
+
+  /** Large media are remembered by reference, so that the messages fit into the input of the next run. */
+  private static List<Message> besideTexts(List<Message> messages, UnaryOperator<String> change) {
+    return messages.stream().map(each -> RecordedResponses.change(each, text -> text.equals(each.getText()) ? text : change.apply(text))).toList();
   }
 
   @Override

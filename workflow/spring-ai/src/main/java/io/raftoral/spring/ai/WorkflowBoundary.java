@@ -1,7 +1,6 @@
 package io.raftoral.spring.ai;
 
 import io.raftoral.agents.ModelCalls;
-import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.Workflow;
 import java.lang.reflect.Field;
 import java.util.regex.Pattern;
@@ -33,17 +32,10 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
   /** What advisors have that look for documents. */
   private static final Pattern RETRIEVAL = Pattern.compile("org\\.springframework\\.ai\\.(vectorstore|rag)\\..*");
 
-  private final ToolCalls calls;
-  private final boolean aloud;
+  private final DurableChat durable;
 
-  /**
-   * The beginning of a workflow's chain.
-   *
-   * @param aloud whether answers to calls can be heard while the model speaks
-   */
-  WorkflowBoundary(ToolCalls calls, boolean aloud) {
-    this.calls = calls;
-    this.aloud = aloud;
+  WorkflowBoundary(DurableChat durable) {
+    this.durable = durable;
   }
 
   @Override
@@ -54,7 +46,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     }
     chain.getCallAdvisors().forEach(WorkflowBoundary::check);
     ChatClientRequest.Builder own = withTools(request).mutate().context(OF_WORKFLOW, Workflow.id());
-    if (aloud && chain instanceof StreamAdvisorChain) {
+    if (durable.aloud() && chain instanceof StreamAdvisorChain) {
       own.context(ModelStep.ALOUD, chain);
     }
     return chain.nextCall(own.build());
@@ -77,9 +69,9 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     if (!(options instanceof ToolCallingChatOptions tools) || tools.getToolCallbacks() == null || tools.getToolCallbacks().isEmpty()) {
       return request;
     }
-    ToolCallingChatOptions durable =
-        tools.mutate().toolCallbacks(tools.getToolCallbacks().stream().map(each -> WorkflowTool.of(each, calls)).toList()).build();
-    return request.mutate().prompt(request.prompt().mutate().chatOptions(durable).build()).build();
+    ToolCallingChatOptions fit =
+        tools.mutate().toolCallbacks(tools.getToolCallbacks().stream().map(each -> WorkflowTool.of(each, durable)).toList()).build();
+    return request.mutate().prompt(request.prompt().mutate().chatOptions(fit).build()).build();
   }
 
   // ---------------------------------------------------------------------------------------------- refusals
@@ -119,7 +111,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
             && !(value(field, advisor) instanceof RunMemory)) {
           throw new IllegalStateException(
               advisor.getName() + " keeps messages in a ChatMemory that all runs and nodes share: take the ChatMemory as a parameter of the"
-                  + " workflow's constructor, or DurableChat.memory(), and make the advisor there; then it belongs to the run");
+                  + " workflow's constructor, or memory() of a DurableChat, and make the advisor there; then it belongs to the run");
         }
         if (RETRIEVAL.matcher(field.getType().getName()).matches()) {
           throw new IllegalStateException(

@@ -1,7 +1,7 @@
 package io.raftoral.spring.ai;
 
+import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
-import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -10,6 +10,7 @@ import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WovenClass;
 import java.lang.reflect.Field;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.ai.chat.model.ToolContext;
@@ -27,17 +28,17 @@ import org.springframework.ai.tool.method.MethodToolCallback;
  */
 final class WorkflowTool implements ToolCallback {
   private final ToolCallback tool;
-  private final ToolCalls calls;
+  private final DurableChat durable;
   private final boolean isWorkflowCode;
 
-  private WorkflowTool(ToolCallback tool, ToolCalls calls) {
+  private WorkflowTool(ToolCallback tool, DurableChat durable) {
     this.tool = tool;
-    this.calls = calls;
+    this.durable = durable;
     isWorkflowCode = tool instanceof MethodToolCallback method && isWoven(method);
   }
 
-  static ToolCallback of(ToolCallback tool, ToolCalls calls) {
-    return tool instanceof WorkflowTool ? tool : new WorkflowTool(tool, calls);
+  static ToolCallback of(ToolCallback tool, DurableChat durable) {
+    return tool instanceof WorkflowTool ? tool : new WorkflowTool(tool, durable);
   }
 
   /**
@@ -113,6 +114,7 @@ final class WorkflowTool implements ToolCallback {
     try {
       return tool.call(input, context);
     } catch (ToolExecutionException failed) {
+      MediaException.throwIfCauseOf(failed.getCause());
       switch (failed.getCause()) {
         case Error error -> throw error;
         case WorkflowCancelledException cancelled -> throw cancelled;
@@ -124,7 +126,7 @@ final class WorkflowTool implements ToolCallback {
 
   private String elsewhere(String name, String input, @Nullable ToolContext context) {
     try {
-      return calls.call(name, input, () -> tool.call(input, context));
+      return (String) durable.tools().call(name, input, durable.models().media(), () -> Objects.requireNonNullElse(tool.call(input, context), ""));
     } catch (SideEffectFailedException failed) {
       // As Spring AI does with the tool itself: unchecked exceptions are for the model, and others for the caller.
       if (failed.is(ToolExecutionException.class)

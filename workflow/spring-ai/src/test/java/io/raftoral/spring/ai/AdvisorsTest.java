@@ -80,7 +80,7 @@ class AdvisorsTest {
     try (ScriptedProvider provider = ScriptedProvider.start(text("hello"));
         VirtualCluster cluster =
             SimulatedCluster.of(3)
-                .register(Agent.class, DurableChat.DEFAULT.clients(ChatClient.builder(SupportAgentTest.model(provider))), DurableChat.memory(), kind)
+                .register(Agent.class, DurableChat.DEFAULT.clients(ChatClient.builder(SupportAgentTest.model(provider))), DurableChat.DEFAULT.memory(), kind)
                 .effectsMayBlock()
                 .open()) {
       SimulatedRun<String> run = cluster.start(Agent::run, "a", "hi");

@@ -91,7 +91,7 @@ class AgentRulesTest {
             case "added tool" -> chat.prompt(task).advisors(new AddsTool(clerk)).call().content();
             case "memory" -> conversation(memory);
             case "long memory" -> longConversation();
-            case "own memory" -> conversation(DurableChat.memory(() -> MessageWindowChatMemory.builder().maxMessages(2).build()));
+            case "own memory" -> conversation(DurableChat.DEFAULT.memory(() -> MessageWindowChatMemory.builder().maxMessages(2).build()));
             case "shared memory" -> conversation(MessageWindowChatMemory.builder().build());
             default -> chat.prompt(task).call().content();
           });
@@ -217,7 +217,7 @@ class AgentRulesTest {
               Agent.class,
               DurableChat.DEFAULT.clients(ChatClient.builder(model)),
               clerk,
-              DurableChat.memory(MessageWindowChatMemory.builder().maxMessages(WINDOW).build()),
+              DurableChat.DEFAULT.memory(MessageWindowChatMemory.builder().maxMessages(WINDOW).build()),
               DurableChat.DEFAULT.model(model),
               library)
           .effectsMayBlock()
@@ -324,9 +324,9 @@ class AgentRulesTest {
           @Override
           public void clear(String conversation) {}
         };
-    assertThatThrownBy(() -> DurableChat.memory(custom))
+    assertThatThrownBy(() -> DurableChat.DEFAULT.memory(custom))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("make one there for each run, with DurableChat.memory(() -> …)");
+        .hasMessageContaining("make one for each run with its memory(() -> …)");
   }
 
   @Test

@@ -99,7 +99,7 @@ class ChangedLibraryTest {
     NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error"));
     DurableChat chat = DurableChat.DEFAULT;
     assertThatCode(() -> node.register(SupportAgent.class, chat.clients(ChatClient.builder(model)), new Shop())).doesNotThrowAnyException();
-    assertThatCode(() -> node.register(TranscriptTest.Talk.class, chat.clients(ChatClient.builder(model)), DurableChat.memory()))
+    assertThatCode(() -> node.register(TranscriptTest.Talk.class, chat.clients(ChatClient.builder(model)), DurableChat.DEFAULT.memory()))
         .doesNotThrowAnyException();
   }
 

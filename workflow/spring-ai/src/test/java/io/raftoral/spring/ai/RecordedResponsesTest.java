@@ -30,6 +30,7 @@ import org.springframework.ai.chat.model.Generation;
 import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.content.Media;
 import org.springframework.util.MimeTypeUtils;
+import reactor.core.publisher.Flux;
 
 /** Answers come back from the journal as they were, with all that the provider wants to see again. */
 class RecordedResponsesTest {
@@ -39,6 +40,13 @@ class RecordedResponsesTest {
     byte[] json = JOURNAL.encode("the test's answer", ModelAnswer.class, RecordedResponses.write(response));
     return RecordedResponses.read(
         (ModelAnswer) Objects.requireNonNull(JOURNAL.decode("the test's answer", ModelAnswer.class, json)));
+  }
+
+  @Test
+  void anAnswerThatCameBitByBitKnowsItsCachedTokens() {
+    ChatResponse first = new ChatResponse(List.of(new Generation(new AssistantMessage("two"))));
+    ChatResponse last = new ChatResponse(List.of(), ChatResponseMetadata.builder().usage(new DefaultUsage(150, 5, 155, null, 100L, null)).build());
+    assertThat(RecordedResponses.write(ModelStep.whole(Flux.just(first, last), said -> {})).tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
   }
 
   @Test

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.agents.Budget;
 import io.raftoral.agents.Budgets;
+import io.raftoral.agents.LargeMedia;
+import io.raftoral.agents.MediaStore;
 import io.raftoral.agents.Prices.Price;
 import io.raftoral.agents.TenantBudget;
 import io.raftoral.agents.TenantBudget.Period;
 import io.raftoral.workflow.WorkflowType;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -48,6 +52,15 @@ class SettingsTest {
               assertThat(Objects.requireNonNull(budgets.tenant()).period()).isEqualTo(Period.DAY);
               assertThat(started.getBean(WorkflowType.class)).isSameAs(TenantBudget.SPENDING);
             });
+  }
+
+  @Test
+  void mediaGoToTheApplicationsStoreOrElseToTheDirectory(@TempDir Path directory) {
+    ApplicationContextRunner named = context.withPropertyValues("raftoral.ai.media.directory=" + directory.resolve("named"));
+    named.withBean(MediaStore.class, () -> MediaStore.directory(directory.resolve("own"))).run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
+    assertThat(directory.toFile().list()).containsExactly("own");
+    named.run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
+    assertThat(directory.resolve("named")).isNotEmptyDirectory();
   }
 
   @ParameterizedTest

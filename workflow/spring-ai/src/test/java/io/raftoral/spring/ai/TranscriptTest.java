@@ -77,7 +77,7 @@ class TranscriptTest {
                                   .maxRetries(0)
                                   .build())
                           .build())),
-              DurableChat.memory())
+              DurableChat.DEFAULT.memory())
           .effectsMayBlock()
           .build();
 

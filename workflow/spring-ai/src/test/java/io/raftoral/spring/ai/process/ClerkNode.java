@@ -36,7 +36,7 @@ final class ClerkNode {
             .register(
                 Clerk.class,
                 durable.clients(ChatClient.builder(AnthropicChatModel.builder().options(options).build())),
-                DurableChat.memory(),
+                DurableChat.DEFAULT.memory(),
                 office,
                 new Clerk.Letters(office))
             .start()) {

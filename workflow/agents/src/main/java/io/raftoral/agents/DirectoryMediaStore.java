@@ -1,0 +1,68 @@
+package io.raftoral.agents;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/** One file for each name. It is written under another name first, so nobody reads a part of it. */
+record DirectoryMediaStore(Path directory) implements MediaStore {
+  private static final Pattern NAME = Pattern.compile("[0-9a-f]{64}");
+
+  /** Windows cannot open a directory to sync it. */
+  private static final boolean SYNCS_DIRECTORIES = !System.getProperty("os.name", "").startsWith("Windows");
+
+  @Override
+  public void put(String name, byte[] bytes) throws IOException {
+    Path file = file(name);
+    Files.createDirectories(directory);
+    Path part = directory.resolve(name + "." + UUID.randomUUID() + ".part");
+    try {
+      Files.write(part, bytes, StandardOpenOption.CREATE_NEW);
+      sync(part, StandardOpenOption.WRITE);
+      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(part);
+    }
+    if (SYNCS_DIRECTORIES) {
+      sync(directory, StandardOpenOption.READ);
+    }
+  }
+
+  private static void sync(Path path, StandardOpenOption mode) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, mode)) {
+      channel.force(true);
+    }
+  }
+
+  @Override
+  public Optional<byte[]> get(String name) throws IOException {
+    Path file = file(name);
+    try {
+      if (Files.size(file) > LargeMedia.MAX_BYTES) {
+        throw new IOException(file + " has more than the " + LargeMedia.MAX_BYTES + " bytes that a medium may have");
+      }
+      return Optional.of(Files.readAllBytes(file));
+    } catch (NoSuchFileException none) {
+      return Optional.empty();
+    }
+  }
+
+  private Path file(String name) {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException("the name of a medium is its SHA-256 in 64 hexadecimal digits, and not \"" + name + "\"");
+    }
+    return directory.resolve(name);
+  }
+
+  @Override
+  public String toString() {
+    return "directory " + directory;
+  }
+}

@@ -1,0 +1,278 @@
+package io.raftoral.agents;
+
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.Workflow;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Lets what is large travel by reference. The side effect that has got it puts it into a {@link MediaStore}, and records a text such as
+ * {@code raftoral-media:bytes:9f86…} in its place, with its SHA-256. Workflow code sees the reference alone, on every node; the side effect
+ * that next asks a model fetches the content, checks it, and sends it. So no replica reads the store, and one that is down delays calls and
+ * makes no run diverge.
+ *
+ * <p>Applications use {@link #put} for what they give to a run and {@link #get} for what it returns, anywhere but in workflow code.
+ */
+public final class LargeMedia {
+  /** Without a store: everything stays in the journal, if it fits. */
+  public static final LargeMedia NONE = new LargeMedia(null);
+
+  /** The name of the side effect that keeps what workflow code has. */
+  public static final String EFFECT = "media";
+
+  /** The most that a medium may have; it is in memory as a whole. */
+  public static final int MAX_BYTES = 64 << 20;
+
+  /** Texts of more characters are large, and bytes whose Base64 has more. */
+  static final int LARGE_CHARS = 64 << 10;
+
+  /** What fits into a value of 1 MiB, with room for differences between writers of JSON. */
+  private static final int FITTING_BYTES = 1_000_000;
+
+  /** An answer that was paid for is lost if the store does not take it, so that is asked more than once. */
+  private static final int PUTS = 3;
+
+  private static final Duration PUT_PAUSE = Duration.ofMillis(200);
+
+  private static final String BYTES = "raftoral-media:bytes:";
+  private static final String TEXT = "raftoral-media:text:";
+  private static final Pattern REFERENCE = Pattern.compile("raftoral-media:(bytes|text):[0-9a-f]{64}");
+
+  private static final Logger LOG = LoggerFactory.getLogger(LargeMedia.class);
+
+  private final @Nullable MediaStore store;
+
+  /** Knows where a value has texts that may be large. */
+  @FunctionalInterface
+  public interface Places<T> {
+    /** The value with each of these texts changed. */
+    T change(T value, UnaryOperator<String> change);
+  }
+
+  private LargeMedia(@Nullable MediaStore store) {
+    this.store = store;
+  }
+
+  /** Keeps them in a store. */
+  public static LargeMedia in(MediaStore store) {
+    return new LargeMedia(store);
+  }
+
+  /** Whether a text stands for something in a store. */
+  public static boolean isReference(String text) {
+    return REFERENCE.matcher(text).matches();
+  }
+
+  /** Whether it stands for bytes, and not for a text. */
+  public static boolean isReferenceToBytes(String text) {
+    return text.startsWith(BYTES) && isReference(text);
+  }
+
+  /**
+   * Keeps bytes.
+   *
+   * @return a reference, which prompts take as the data of a medium
+   * @throws MediaException if there is no store, or they are more than {@link #MAX_BYTES}
+   * @throws UncheckedIOException if the store fails
+   */
+  public String put(byte[] bytes) {
+    return put(new Content(BYTES, bytes));
+  }
+
+  /**
+   * What a reference stands for; a text as UTF-8.
+   *
+   * @throws MediaException if the store does not have it, or has something else
+   * @throws UncheckedIOException if the store fails
+   */
+  public byte[] get(String reference) {
+    if (!isReference(reference)) {
+      throw new IllegalArgumentException("a text of " + reference.length() + " characters is no reference to a medium: ask isReference first");
+    }
+    String name = name(reference);
+    byte[] bytes;
+    try {
+      bytes = store("read").get(name).orElse(null);
+    } catch (IOException failed) {
+      throw new UncheckedIOException("medium " + name + " cannot be read from " + store + ": " + failed, failed);
+    }
+    if (bytes == null || !sha256(bytes).equals(name)) {
+      throw new MediaException(
+          "medium " + name + (bytes == null ? " is not in " : " has other bytes than it was given in ") + store + ": all nodes need the same"
+              + " store, which keeps media for as long as conversations have them. Put it back, and restart the run",
+          null);
+    }
+    return bytes;
+  }
+
+  /** The text whose place a reference has taken, which is Base64 for bytes; any other text as it is. Throws as {@link #get} does. */
+  public String restored(String text) {
+    if (!isReference(text)) {
+      return text;
+    }
+    return text.startsWith(BYTES) ? Base64.getEncoder().encodeToString(get(text)) : new String(get(text), StandardCharsets.UTF_8);
+  }
+
+  /** Changes all texts in lists and maps, as JSON has them; see {@link Places}. */
+  public static Object inPlain(Object plain, UnaryOperator<String> change) {
+    return switch (plain) {
+      case String text -> change.apply(text);
+      case List<?> list -> list.stream().<@Nullable Object>map(each -> each == null ? null : inPlain(each, change)).toList();
+      case Map<?, ?> map -> inMap(map, change);
+      default -> plain;
+    };
+  }
+
+  static Map<String, @Nullable Object> inMap(Map<?, ?> plain, UnaryOperator<String> change) {
+    Map<String, @Nullable Object> changed = new LinkedHashMap<>();
+    plain.forEach((key, value) -> changed.put(String.valueOf(key), value == null ? null : inPlain(value, change)));
+    return changed;
+  }
+
+  // ---------------------------------------------------------------------------------------------- keeping
+
+  /**
+   * The outcome of a side effect as its journal is to have it. Large media go by reference; large texts only if they would not fit, since
+   * workflow code may want to read them.
+   *
+   * @param what says in errors whose outcome it is
+   */
+  <T> T fitted(String what, T outcome, Places<T> places) throws InterruptedException {
+    for (int attempt = 1; store != null; attempt++) {
+      try {
+        T brief = places.change(outcome, text -> isLarge(text) && (text.startsWith("data:") || decoded(text) != null) ? put(Content.of(text)) : text);
+        return fits(brief) ? brief : places.change(brief, text -> isLarge(text) ? put(Content.of(text)) : text);
+      } catch (RuntimeException failed) {
+        if (fits(outcome)) {
+          LOG.warn("{} stays in the journal, since {} has not taken it", what, store, failed);
+          break;
+        }
+        if (attempt == PUTS || failed instanceof MediaException) {
+          throw new MediaException(
+              what + " is too large for a journal, and " + store + " has not taken it (" + failed.getMessage() + "). Mend that and restart"
+                  + " the run, which makes this call again",
+              failed);
+        }
+        Thread.sleep(PUT_PAUSE);
+      }
+    }
+    return outcome;
+  }
+
+  /**
+   * A value of workflow code with references in place of all that is large. Whether there is a side effect depends on the value alone, so
+   * nodes may get a store while runs are open.
+   */
+  <T> T kept(T value, Places<T> places, RetryPolicy retry) {
+    List<String> large = new ArrayList<>();
+    places.change(
+        value,
+        text -> {
+          if (isLarge(text)) {
+            large.add(text);
+          }
+          return text;
+        });
+    boolean isKept = !large.isEmpty() && Workflow.context().<Boolean>sideEffect(EFFECT, Boolean.class, attempt -> putAll(large)).withRetry(retry).call();
+    return isKept ? places.change(value, text -> isLarge(text) ? Content.of(text).reference() : text) : value;
+  }
+
+  private boolean putAll(List<String> texts) {
+    if (store != null) {
+      texts.forEach(each -> put(Content.of(each)));
+    }
+    return store != null;
+  }
+
+  private String put(Content content) {
+    if (content.bytes.length > MAX_BYTES) {
+      throw new MediaException("a medium has " + content.bytes.length + " bytes, and may have " + MAX_BYTES + ": give the model a link to it", null);
+    }
+    String reference = content.reference();
+    try {
+      store("kept").put(name(reference), content.bytes);
+    } catch (IOException failed) {
+      throw new UncheckedIOException("a medium cannot be put into " + store + ": " + failed, failed);
+    }
+    return reference;
+  }
+
+  private MediaStore store(String done) {
+    if (store == null) {
+      throw new MediaException(
+          "a medium cannot be " + done + " without a MediaStore: give all nodes the same, as a bean, by raftoral.ai.media.directory, or by"
+              + " ModelCalls.withMedia",
+          null);
+    }
+    if (ModelCalls.areRecorded()) {
+      throw new IllegalStateException("a medium would be " + done + " on every node: do it in a @SideEffect method, or outside of the workflow");
+    }
+    return store;
+  }
+
+  /** What a store is given: Base64 is decoded, so that an image there is one. */
+  private static final class Content {
+    private final String kind;
+    private final byte[] bytes;
+
+    Content(String kind, byte[] bytes) {
+      this.kind = kind;
+      this.bytes = bytes;
+    }
+
+    static Content of(String text) {
+      byte[] decoded = decoded(text);
+      return decoded == null ? new Content(TEXT, text.getBytes(StandardCharsets.UTF_8)) : new Content(BYTES, decoded);
+    }
+
+    String reference() {
+      return kind + sha256(bytes);
+    }
+  }
+
+  /** The bytes of which this very text is the Base64; null if there are none. */
+  private static byte @Nullable [] decoded(String text) {
+    try {
+      byte[] bytes = Base64.getDecoder().decode(text);
+      return Base64.getEncoder().encodeToString(bytes).equals(text) ? bytes : null;
+    } catch (IllegalArgumentException other) {
+      return null;
+    }
+  }
+
+  private static boolean isLarge(String text) {
+    return text.length() > LARGE_CHARS;
+  }
+
+  private static boolean fits(Object value) {
+    return JsonMapper.shared().writeValueAsBytes(value).length <= FITTING_BYTES;
+  }
+
+  private static String name(String reference) {
+    return reference.substring(reference.lastIndexOf(':') + 1);
+  }
+
+  private static String sha256(byte[] bytes) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException never) {
+      throw new IllegalStateException("every Java has SHA-256", never);
+    }
+  }
+}

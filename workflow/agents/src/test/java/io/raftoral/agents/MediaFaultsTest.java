@@ -1,0 +1,143 @@
+package io.raftoral.agents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.simulation.junit.Disaster;
+import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.simulation.junit.SimulatedRun;
+import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Whatever happens to the store, no answer is paid for twice. */
+class MediaFaultsTest {
+  private static final int TOO_LARGE = 1_200_000;
+
+  private final Map<String, byte[]> stored = new ConcurrentHashMap<>();
+  private final AtomicInteger failingPuts = new AtomicInteger();
+  private final AtomicInteger failingGets = new AtomicInteger();
+  private final AtomicInteger reads = new AtomicInteger();
+  private final AtomicInteger paid = new AtomicInteger();
+
+  private final ModelCalls calls =
+      ModelCalls.DEFAULT.withMedia(
+          new MediaStore() {
+            @Override
+            public void put(String name, byte[] bytes) throws IOException {
+              if (failingPuts.getAndDecrement() > 0) {
+                throw new IOException("no space left");
+              }
+              stored.put(name, bytes);
+            }
+
+            @Override
+            public Optional<byte[]> get(String name) throws IOException {
+              reads.incrementAndGet();
+              if (failingGets.getAndDecrement() > 0) {
+                throw new IOException("down");
+              }
+              return Optional.ofNullable(stored.get(name));
+            }
+          });
+
+  /** Has an image of so many characters painted, and an hour later asks how long it is. */
+  private final WorkflowType<Integer, String> painter =
+      WorkflowType.of("painter", 1, Integer.class, String.class, (context, chars) -> {
+        String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
+        context.sleep(Duration.ofHours(1));
+        return text(calls.ask(List.of(), () -> answer(String.valueOf(calls.media().restored(image).length()))));
+      });
+
+  @RegisterExtension
+  final SimulatedCluster cluster = SimulatedCluster.of(3).register(painter).reset(() -> paid.set(0)).effectsMayBlock().build();
+
+  private ModelAnswer answer(String text) {
+    paid.incrementAndGet();
+    return new ModelAnswer("m", "", ModelAnswer.Tokens.NONE, List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())), Map.of());
+  }
+
+  private static String text(ModelAnswer answer) {
+    return Objects.requireNonNull(answer.messages().getFirst().text());
+  }
+
+  @Test
+  void aReferenceSurvivesACrashAtEachStep() {
+    cluster.everyStepOf(painter, "p", TOO_LARGE).withCheck(run -> assertThat(paid.get()).isBetween(2, 3)).survives(Disaster.LEADER_CRASH);
+    assertThat(stored).hasSize(1);
+  }
+
+  @Test
+  void onlyTheNodeThatAsksReadsTheStore() {
+    assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
+    assertThat(reads).hasValue(1);
+  }
+
+  @Test
+  void aStoreThatFailsForAWhileCostsNoAnswer() {
+    failingPuts.set(1);
+    failingGets.set(5);
+    assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
+    assertThat(paid).hasValue(2);
+  }
+
+  @Test
+  void whatTheStoreDoesNotTakeStaysInTheJournalIfItFits() {
+    failingPuts.set(Integer.MAX_VALUE);
+    assertThat(cluster.start(painter, "p", 500_000).result()).isEqualTo("500000");
+    assertThat(paid).hasValue(2);
+  }
+
+  @Test
+  void whatFitsNowhereIsNotAskedForAgain() {
+    failingPuts.set(Integer.MAX_VALUE);
+    assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result).hasMessageContainingAll("the answer of model m to workflow p", "no space left");
+    assertThat(paid).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"is not in", "has other bytes"})
+  void aMediumThatIsGoneOrChangedStopsTheRunUntilItIsBack(String fault) {
+    SimulatedRun<String> run = cluster.start(painter, "p", TOO_LARGE);
+    cluster.advance(Duration.ofMinutes(1));
+    Map<String, byte[]> backup = Map.copyOf(stored);
+    stored.replaceAll((name, bytes) -> new byte[] {1});
+    if (fault.equals("is not in")) {
+      stored.clear();
+    }
+    assertThatThrownBy(run::result).hasMessageContainingAll(fault, "Put it back, and restart the run");
+    assertThat(reads).hasValue(1);
+    stored.putAll(backup);
+    cluster.client().restart("p", cluster.client().restartPoint("p"));
+    assertThat(cluster.client().handle("p", String.class).result()).isEqualTo("1200000");
+    assertThat(paid).hasValue(2);
+  }
+
+  @Test
+  void aDirectoryHasEachMediumOnceUnderItsHash(@TempDir Path parent) throws IOException {
+    Path directory = parent.resolve("media");
+    LargeMedia media = LargeMedia.in(MediaStore.directory(directory));
+    byte[] abc = {'a', 'b', 'c'};
+    assertThat(media.get(media.put(abc))).isEqualTo(abc);
+    assertThat(media.put(abc)).isEqualTo("raftoral-media:bytes:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    try (Stream<Path> files = Files.list(directory)) {
+      assertThat(files).hasSize(1);
+    }
+    assertThatThrownBy(() -> MediaStore.directory(directory).get("../media")).hasMessageContaining("64 hexadecimal digits");
+    assertThatThrownBy(() -> media.put(new byte[LargeMedia.MAX_BYTES + 1])).hasMessageContaining("may have 67108864");
+  }
+}
