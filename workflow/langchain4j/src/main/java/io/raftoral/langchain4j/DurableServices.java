@@ -9,6 +9,7 @@ import dev.langchain4j.service.tool.AiServiceTool;
 import dev.langchain4j.service.tool.ToolArgumentsErrorHandler;
 import dev.langchain4j.service.tool.ToolErrorHandlerResult;
 import dev.langchain4j.service.tool.ToolExecutor;
+import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolService;
 import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
@@ -16,6 +17,7 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +66,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
                     default -> ToolErrorHandlerResult.text(error.getMessage() == null ? error.getClass().getName() : error.getMessage());
                   };
                 });
-    Map<ToolSpecification, ToolExecutor> all = tools(objects);
+    List<AiServiceTool> all = found(objects);
     return all.isEmpty() ? builder : builder.tools(all);
   }
 
@@ -75,17 +77,31 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
    */
   public Map<ToolSpecification, ToolExecutor> tools(Object... objects) {
     Map<ToolSpecification, ToolExecutor> all = new LinkedHashMap<>();
+    found(objects).forEach(each -> all.put(each.toolSpecification(), each.toolExecutor()));
+    return all;
+  }
+
+  private List<AiServiceTool> found(Object... objects) {
+    List<AiServiceTool> all = new ArrayList<>();
     for (Object each : objects) {
       for (AiServiceTool tool : ToolService.findTools(each)) {
-        ServiceTool durable = new ServiceTool(tool.toolExecutor(), each, this);
-        all.put(ServiceTool.marked(tool.toolSpecification()), durable);
+        all.add(
+            tool.toBuilder()
+                .toolSpecification(ServiceTool.marked(tool.toolSpecification()))
+                .toolExecutor(new ServiceTool(tool.toolExecutor(), each, this))
+                .build());
       }
     }
     return all;
   }
 
+  /** Tools that a provider lists, such as that for MCP servers: their list is recorded, and each is a side effect. */
+  public ToolProvider provider(ToolProvider plain) {
+    return plain instanceof RecordedTools ? plain : new RecordedTools(plain, this);
+  }
+
   /**
-   * The same for a model that answers bit by bit: others can {@linkplain io.raftoral.agents.AnswerStream hear} it while it speaks, and the
+   * A model that answers bit by bit, for workflow code: others can {@linkplain io.raftoral.agents.AnswerStream hear} it while it speaks, and the
    * workflow gets the whole answer.
    */
   public ChatModel model(StreamingChatModel plain) {

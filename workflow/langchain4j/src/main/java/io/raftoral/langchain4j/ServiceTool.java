@@ -44,7 +44,8 @@ final class ServiceTool implements ToolExecutor {
     for (ToolSpecification each : offered) {
       if (!Boolean.TRUE.equals(each.metadata().get(MARK))) {
         throw new IllegalStateException(
-            "tool " + each.name() + " would run on every node: give its object to DurableServices.builder, or take DurableServices.tools");
+            "tool " + each.name() + " would run on every node: give its object to DurableServices.builder, or take DurableServices.tools"
+                + " or DurableServices.provider");
       }
     }
   }

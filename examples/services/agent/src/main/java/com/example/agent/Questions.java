@@ -5,6 +5,7 @@ import io.raftoral.agents.AnswerStream;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StillRunningException;
+import io.raftoral.workflow.WorkflowFailedException;
 import java.time.Duration;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -56,6 +57,13 @@ class Questions {
   @ResponseStatus(HttpStatus.ACCEPTED)
   String stillRunning(StillRunningException later) {
     return "the agent is still at it: ask again";
+  }
+
+  /** Such as for a budget that is used up, or a model that the provider does not know. */
+  @ExceptionHandler
+  @ResponseStatus(HttpStatus.BAD_GATEWAY)
+  String failed(WorkflowFailedException failed) {
+    return failed.getMessage();
   }
 
   @ExceptionHandler

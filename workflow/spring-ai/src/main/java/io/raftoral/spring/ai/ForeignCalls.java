@@ -8,6 +8,11 @@ import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowInterceptor;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,23 +32,50 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
   /** Asked late: a post-processor is made before other beans. */
   private final Supplier<ModelCalls> calls;
 
-  private record Counting(Consumer<ModelAnswer> counts) {}
+  /** The calls that are under way. */
+  private final Set<Counting> open = ConcurrentHashMap.newKeySet();
+
+  /** A call that is counted once, by whoever sees its answer first. */
+  private static final class Counting {
+    private final EffectContext effect;
+    private final ChatModelObservationContext call;
+    private final Consumer<ModelAnswer> counts;
+    private final ReentrantLock lock = new ReentrantLock();
+    private boolean isCounted;
+
+    Counting(EffectContext effect, ChatModelObservationContext call, Consumer<ModelAnswer> counts) {
+      this.effect = effect;
+      this.call = call;
+      this.counts = counts;
+    }
+
+    void count() {
+      lock.lock();
+      try {
+        ChatResponse response = call.getResponse();
+        if (!isCounted && response != null) {
+          isCounted = true;
+          counts.accept(RecordedResponses.write(response));
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
 
   ForeignCalls(Supplier<ModelCalls> calls) {
     this.calls = calls;
   }
 
   /** Adds it to each registry. As a bean it would be added by the actuator alone, and to its own registry alone. */
-  BeanPostProcessor registration() {
-    return new BeanPostProcessor() {
-      @Override
-      public Object postProcessAfterInitialization(Object bean, String name) {
-        if (bean instanceof ObservationRegistry registry && !registry.equals(ObservationRegistry.NOOP)) {
-          registry.observationConfig().observationHandler(ForeignCalls.this);
-        }
-        return bean;
+  record InRegistries(ForeignCalls handler) implements BeanPostProcessor {
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+      if (bean instanceof ObservationRegistry registry && !registry.equals(ObservationRegistry.NOOP)) {
+        registry.observationConfig().observationHandler(handler);
       }
-    };
+      return bean;
+    }
   }
 
   @Override
@@ -57,8 +89,10 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
     if (effect == null) {
       return;
     }
-    if (context instanceof ChatModelObservationContext) {
-      context.put(Counting.class, new Counting(calls.get().askIn(effect)));
+    if (context instanceof ChatModelObservationContext call) {
+      Counting counting = new Counting(effect, call, calls.get().askIn(effect));
+      context.put(Counting.class, counting);
+      open.add(counting);
     } else {
       context.put(EffectContext.class, effect);
     }
@@ -82,9 +116,28 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
   @Override
   public void onStop(Observation.Context context) {
     Counting counting = context.get(Counting.class);
-    ChatResponse response = context instanceof ChatModelObservationContext asked ? asked.getResponse() : null;
-    if (counting != null && response != null) {
-      counting.counts().accept(RecordedResponses.write(response));
+    if (counting != null) {
+      counting.count();
+      open.remove(counting);
     }
+  }
+
+  /** A stream's observation stops after its subscriber has the answer: by then the side effect may be over, and its counts recorded. */
+  WorkflowInterceptor endOfEffects() {
+    return new WorkflowInterceptor() {
+      @Override
+      public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+        try {
+          return attempt.call();
+        } finally {
+          for (Counting each : open) {
+            if (each.effect.equals(effect)) {
+              each.count();
+              open.remove(each);
+            }
+          }
+        }
+      }
+    };
   }
 }

@@ -15,13 +15,13 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.spring.boot.WorkflowArgumentCustomizer;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -116,8 +116,13 @@ public final class RaftoralAiAutoConfiguration {
   }
 
   @Bean
-  static BeanPostProcessor raftoralForeignCalls(ObjectProvider<DurableChat> durable) {
-    return new ForeignCalls(() -> durable.getObject().models()).registration();
+  static ForeignCalls.InRegistries raftoralForeignCalls(ObjectProvider<DurableChat> durable) {
+    return new ForeignCalls.InRegistries(new ForeignCalls(() -> durable.getObject().models()));
+  }
+
+  @Bean
+  WorkflowInterceptor raftoralForeignCallsAtEnd(ForeignCalls.InRegistries foreign) {
+    return foreign.handler().endOfEffects();
   }
 
   @Bean

@@ -90,6 +90,12 @@ class ForeignCallsTest {
   }
 
   @Test
+  void anAnswerCountsThoughItsObservationOutlivesTheSideEffect() {
+    client.start(Writer::run, "late", "observed late").result();
+    assertThat(TOLD).hasSize(3);
+  }
+
+  @Test
   void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
     assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result).hasMessageContaining("with 3 of 3 calls");
     assertThat(PROVIDER.requests()).hasSize(MAX_CALLS);

@@ -1,9 +1,17 @@
 package io.raftoral.spring.ai.translation;
 
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
 import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.memory.MessageWindowChatMemory;
+import org.springframework.ai.chat.messages.AssistantMessage;
+import org.springframework.ai.chat.model.ChatResponse;
+import org.springframework.ai.chat.model.Generation;
+import org.springframework.ai.chat.observation.ChatModelObservationContext;
+import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.openai.OpenAiChatModel;
 import org.springframework.ai.tool.annotation.Tool;
 import org.springframework.stereotype.Component;
@@ -15,10 +23,12 @@ public class Translator {
 
   private final ChatClient chat;
   private final OpenAiChatModel model;
+  private final ObservationRegistry observations;
 
-  Translator(ChatClient.Builder chat, OpenAiChatModel model) {
+  Translator(ChatClient.Builder chat, OpenAiChatModel model, ObservationRegistry observations) {
     this.chat = chat.build();
     this.model = model;
+    this.observations = observations;
   }
 
   @Tool(description = "Translates")
@@ -37,6 +47,13 @@ public class Translator {
                   .stream()
                   .content()
                   .blockLast();
+          // As with a stream whose thread is held up between its last part and the end of its observation.
+          case "observed late" -> {
+            ChatModelObservationContext call = ChatModelObservationContext.builder().prompt(new Prompt(QUESTION)).provider("openai").build();
+            Observation.start("gen_ai.client.operation", () -> call, observations);
+            call.setResponse(new ChatResponse(List.of(new Generation(new AssistantMessage("oui")))));
+            yield "oui";
+          }
           case "and fails" -> throw new IllegalStateException(model.call(QUESTION));
           default -> {
             for (int i = 0; i < 10; i++) {

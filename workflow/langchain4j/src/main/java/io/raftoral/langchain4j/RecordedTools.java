@@ -1,0 +1,94 @@
+package io.raftoral.langchain4j;
+
+import dev.langchain4j.agent.tool.ReturnBehavior;
+import dev.langchain4j.agent.tool.ToolExecutionRequest;
+import dev.langchain4j.agent.tool.ToolSpecification;
+import dev.langchain4j.invocation.InvocationContext;
+import dev.langchain4j.service.tool.AiServiceTool;
+import dev.langchain4j.service.tool.ToolExecutionResult;
+import dev.langchain4j.service.tool.ToolExecutor;
+import dev.langchain4j.service.tool.ToolProvider;
+import dev.langchain4j.service.tool.ToolProviderRequest;
+import dev.langchain4j.service.tool.ToolProviderResult;
+import io.raftoral.agents.ModelCalls;
+import io.raftoral.workflow.Workflow;
+import java.util.List;
+
+/**
+ * Tools of a provider that may have to ask another process for them, such as an MCP server. Their list is recorded, so that only the node that
+ * acts for a run needs the server, and a run that is built anew has the tools that it had.
+ */
+final class RecordedTools implements ToolProvider {
+  private static final String EFFECT = "tools";
+
+  private final ToolProvider provider;
+  private final DurableServices durable;
+
+  /** What the journal keeps. */
+  record Offer(List<Offered> tools) {}
+
+  /** A tool, with its specification as the library writes it. */
+  record Offered(String specification, ReturnBehavior behavior) {}
+
+  RecordedTools(ToolProvider provider, DurableServices durable) {
+    this.provider = provider;
+    this.durable = durable;
+  }
+
+  @Override
+  public ToolProviderResult provideTools(ToolProviderRequest request) {
+    if (Workflow.isEffect()) {
+      return provider.provideTools(request);
+    }
+    if (!ModelCalls.areRecorded()) {
+      throw new ServiceTool.ElsewhereException("a ToolProvider");
+    }
+    Offer offer = Workflow.context().<Offer>sideEffect(EFFECT, Offer.class, attempt -> offer(request)).withRetry(durable.models().retry()).call();
+    ToolExecutor executor = new ServiceTool(new Lookup(request), this, durable);
+    ToolProviderResult.Builder tools = ToolProviderResult.builder();
+    offer.tools().forEach(each -> tools.add(ServiceTool.marked(ToolSpecification.fromJson(each.specification())), executor, each.behavior()));
+    return tools.build();
+  }
+
+  private Offer offer(ToolProviderRequest request) {
+    ToolProviderResult found = provider.provideTools(request);
+    return new Offer(
+        found == null
+            ? List.of()
+            : found.aiServiceTools().stream().map(each -> new Offered(each.toolSpecification().toJson(), each.returnBehavior())).toList());
+  }
+
+  @Override
+  public boolean isDynamic() {
+    return provider.isDynamic();
+  }
+
+  /** Finds a tool within its side effect, on whichever node that runs. */
+  private final class Lookup implements ToolExecutor {
+    private final ToolProviderRequest offered;
+
+    Lookup(ToolProviderRequest offered) {
+      this.offered = offered;
+    }
+
+    @Override
+    public String execute(ToolExecutionRequest request, Object memoryId) {
+      return found(request.name()).execute(request, memoryId);
+    }
+
+    @Override
+    public ToolExecutionResult executeWithContext(ToolExecutionRequest request, InvocationContext context) {
+      return found(request.name()).executeWithContext(request, context);
+    }
+
+    private ToolExecutor found(String name) {
+      ToolProviderResult present = provider.provideTools(offered);
+      return (present == null ? List.<AiServiceTool>of() : present.aiServiceTools())
+          .stream()
+          .filter(each -> each.name().equals(name))
+          .findFirst()
+          .orElseThrow(() -> new IllegalStateException("tool " + name + " is not offered any more, and was not called"))
+          .toolExecutor();
+    }
+  }
+}
