@@ -9,6 +9,7 @@ import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowInterceptor;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -130,12 +131,9 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
         try {
           return attempt.call();
         } finally {
-          for (Counting each : open) {
-            if (each.effect.equals(effect)) {
-              each.count();
-              open.remove(each);
-            }
-          }
+          List<Counting> own = open.stream().filter(each -> each.effect.equals(effect)).toList();
+          own.forEach(Counting::count);
+          own.forEach(open::remove);
         }
       }
     };

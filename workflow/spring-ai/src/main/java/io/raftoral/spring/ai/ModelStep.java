@@ -69,7 +69,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   private ChatClientRequest restored(ChatClientRequest request) {
-    return new ChatClientRequest(RecordedResponses.restored(request.prompt(), calls.media()), request.context());
+    return request.mutate().prompt(RecordedResponses.restored(request.prompt(), calls.media())).build();
   }
 
   private static Flux<ChatResponse> responses(Flux<ChatClientResponse> parts) {
