@@ -112,7 +112,9 @@ public final class RaftoralAiAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   ObservationRegistry raftoralObservationRegistry() {
-    return ObservationRegistry.create();
+    ObservationRegistry registry = ObservationRegistry.create();
+    registry.observationConfig().observationPredicate(new WorkflowObservations());
+    return registry;
   }
 
   @Bean
