@@ -36,6 +36,7 @@ final class HeapMap implements MapState {
 
   private final HeapValues values = new HeapValues();
   private final Path file;
+  private final long dumpBytes;
   private final ExecutorService dumper = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
   private final AtomicBoolean dumping = new AtomicBoolean();
   private long undumpedBytes;
@@ -45,8 +46,10 @@ final class HeapMap implements MapState {
 
   private volatile long durableIndex;
 
-  HeapMap(Path file) {
+  /** The part of one of so many groups. */
+  HeapMap(Path file, int groups) {
     this.file = file;
+    dumpBytes = DUMP_BYTES / groups;
   }
 
   @Override
@@ -57,7 +60,7 @@ final class HeapMap implements MapState {
   @Override
   public void applied(long index, long bytes) {
     undumpedBytes += bytes;
-    if (undumpedBytes >= DUMP_BYTES && dumping.compareAndSet(false, true)) {
+    if (undumpedBytes >= dumpBytes && dumping.compareAndSet(false, true)) {
       undumpedBytes = 0;
       dumper.execute(
           () -> {

@@ -19,7 +19,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A replicated map on several nodes in this JVM, and its client. Groups share the load in turn. */
+/** A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys. */
 public final class MapCluster implements AutoCloseable {
   /** Without the end of an assignment for so long, something is broken. */
   private static final long STUCK_SECONDS = 30;
@@ -161,9 +161,10 @@ public final class MapCluster implements AutoCloseable {
     Group[] leading = leading();
     return new ClosedLoop(
         outstanding,
-        (number, self) ->
-            leading[(int) (number % options.groups())].propose(
-                Assignments.command(number, options.valueBytes()), new Refusals(self::refused)));
+        (number, self) -> {
+          byte[] command = Assignments.command(number, options.valueBytes());
+          leading[Assignments.key(command) % options.groups()].propose(command, new Refusals(self::refused));
+        });
   }
 
   private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds) throws InterruptedException {

@@ -49,15 +49,15 @@ final class MapNode implements AutoCloseable {
     for (int number = 1; number <= options.groups(); number++) {
       MapState map =
           stateStore == null
-              ? new HeapMap(directory.resolve("map-" + number))
+              ? new HeapMap(directory.resolve("map-" + number), options.groups())
               : new StoredMap(number, stateStore);
       MapMachine machine = new MapMachine(number, map);
       machines.add(machine);
-      groups.add(
-          driver.open(
-              number,
-              GroupConfig.defaults(id, List.copyOf(peers.keySet()), RandomGenerator.of("L64X128MixRandom")),
-              machine));
+      GroupConfig whole = GroupConfig.defaults(id, List.copyOf(peers.keySet()), RandomGenerator.of("L64X128MixRandom"));
+      // The files of the log are the node's: what does not fit into them is written once more.
+      GroupConfig part =
+          whole.withCompaction(whole.snapshotEntries(), whole.snapshotBytes() / options.groups(), whole.keepEntries());
+      groups.add(driver.open(number, part, machine));
     }
   }
 
