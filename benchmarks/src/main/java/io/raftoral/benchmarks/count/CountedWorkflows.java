@@ -54,9 +54,9 @@ final class CountedWorkflows implements AutoCloseable {
   private int run(WorkflowContext context, Work work, BooleanSupplier active) {
     String value = value(work.valueBytes());
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
-    Effect<String> effect = context.sideEffect("e", String.class, effectContext -> value);
+    Effect<String> effect = context.sideEffect("e", String.class, effectContext -> body(work, value));
     for (int i = 0; i < work.steps(); i++) {
-      if (work.step().workflows() == 1 && work.step() != CountedStep.SIGNAL && active.getAsBoolean()) {
+      if (work.step() == CountedStep.LONE_ASSIGNMENT && active.getAsBoolean()) {
         LockSupport.parkNanos(StepCounts.PAUSE.toNanos());
       }
       switch (work.step()) {
@@ -77,6 +77,14 @@ final class CountedWorkflows implements AutoCloseable {
       }
     }
     return work.steps();
+  }
+
+  /** A lone effect has its pause within it. Between two of them it would end just when an outcome stops waiting for the next one. */
+  private static String body(Work work, String value) {
+    if (work.step() == CountedStep.LONE_EFFECT) {
+      LockSupport.parkNanos(StepCounts.PAUSE.toNanos());
+    }
+    return value;
   }
 
   private static String value(int bytes) {
