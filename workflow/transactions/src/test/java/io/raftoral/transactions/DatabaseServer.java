@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -142,23 +143,28 @@ final class DatabaseServer implements AutoCloseable {
         .start();
   }
 
-  /** Starts the server, and waits until it answers. */
-  void start() {
+  /** Starts the server, which will answer in a while. */
+  void launch() {
     try {
-      Process started = launch(directory, command);
-      process = started;
-      Awaitility.await()
-          .atMost(PATIENCE)
-          .until(
-              () -> {
-                if (!started.isAlive()) {
-                  throw new AssertionError("the server has ended: " + Files.readString(directory.resolve("log")));
-                }
-                return answers();
-              });
+      process = launch(directory, command);
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }
+  }
+
+  /** Starts the server, and waits until it answers. */
+  void start() {
+    launch();
+    Process started = Objects.requireNonNull(process);
+    Awaitility.await()
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              if (!started.isAlive()) {
+                throw new AssertionError("the server has ended: " + Files.readString(directory.resolve("log")));
+              }
+              return answers();
+            });
   }
 
   private boolean answers() {
@@ -174,9 +180,11 @@ final class DatabaseServer implements AutoCloseable {
     Process running = process;
     if (running != null) {
       // PostgreSQL has a process for each connection, which would hold the shared memory.
-      running.descendants().forEach(ProcessHandle::destroyForcibly);
+      // The server goes first, or it would start others in their place.
+      List<ProcessHandle> children = running.descendants().toList();
       running.destroyForcibly();
-      Awaitility.await().atMost(PATIENCE).until(() -> !running.isAlive() && running.descendants().findAny().isEmpty());
+      children.forEach(ProcessHandle::destroyForcibly);
+      Awaitility.await().atMost(PATIENCE).until(() -> !running.isAlive());
     }
   }
 

@@ -26,7 +26,7 @@ class EncryptedRowsTest {
 
   @Test
   void outcomesInputsAndSignalsAreEncryptedUntilTheClusterHasThem() {
-    Database database = new Database(H2OnceTest.database("encrypted"));
+    Database database = new Database(H2OnceTest.database("encrypted-" + directory.getFileName()));
     Transactions transactions = Transactions.of(database.source()).withValueCodec(CODEC);
     transactions.createTables();
     WorkflowType<String, String> type =

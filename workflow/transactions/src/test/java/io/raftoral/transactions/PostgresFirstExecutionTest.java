@@ -3,9 +3,12 @@ package io.raftoral.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same promises where the engine knows that a step has not begun before, so that nobody has to be asked for it first. */
 class PostgresFirstExecutionTest extends PostgresOnceTest {
@@ -23,8 +26,12 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
   }
 
   private String book(String key, String order) {
+    return book(key, order, false);
+  }
+
+  private String book(String key, String order, boolean mayHaveBegun) {
     return transactions.<String, RuntimeException>step(
-        effect(key, false),
+        effect(key, mayHaveBegun),
         String.class,
         connection -> {
           Database.update(connection, "INSERT INTO accounts VALUES ('" + order + "', 5)");
@@ -42,7 +49,33 @@ class PostgresFirstExecutionTest extends PostgresOnceTest {
     assertThat(new Database(source()).number("SELECT count(*) FROM accounts")).isEqualTo(3);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFirstExecutionThatIsOvertakenIsGivenTheOtherOnesOutcome(boolean fails) {
+    String key = "shop/overtaken/1/" + fails;
+    String outcome =
+        transactions.<String, RuntimeException>step(
+            effect(key, false),
+            String.class,
+            connection -> {
+              Database.update(connection, "INSERT INTO accounts VALUES ('eve', 5)");
+              CompletableFuture.runAsync(() -> book(key, "joe", true)).join();
+              if (fails) {
+                throw new IllegalArgumentException("the first one fails");
+              }
+              return "eve";
+            });
+    assertThat(outcome).isEqualTo("joe");
+    assertThat(new Database(source()).number("SELECT count(*) FROM accounts")).isEqualTo(3);
+  }
+
   // What follows needs the key to be taken first, or a request to commit that can be lost by itself.
+
+  @Override
+  void whoeverWaitsRunsTheBodyIfTheFirstOneFails() {}
+
+  @Override
+  void whoeverWaitsForAnotherNodeOutlastsTheTimeThatStatementsMayTake() {}
 
   @Override
   void whatABodyDoesAfterItsTransactionIsRolledBack() {}

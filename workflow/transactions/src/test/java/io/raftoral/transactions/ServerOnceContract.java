@@ -78,12 +78,11 @@ abstract class ServerOnceContract extends OnceContract {
 
   @Test
   void aServerThatDiesInAStepIsWaitedFor() {
-    Thread[] starter = new Thread[1];
     assertThat(
             runsUntilCommitted(
                 connection -> {
                   server.kill();
-                  starter[0] = Thread.ofPlatform().start(server::start);
+                  server.launch();
                   return null;
                 }))
         .isEqualTo(2);
@@ -97,6 +96,8 @@ abstract class ServerOnceContract extends OnceContract {
       waitsForAnotherNodeBeyondTimeouts(limited);
     } finally {
       administrator.execute(timeLimit(0));
+      // Those that the pool has opened meanwhile would keep the limit.
+      pool.getHikariPoolMXBean().softEvictConnections();
     }
   }
 }
