@@ -126,6 +126,9 @@ final class NetworkRequester implements Requester {
     /** The last answer that said no, null if there was none. */
     private Answer.@Nullable Refused refused;
 
+    /** Who gave it, and why. An attempt that the end of the time cuts short is not to hide that. */
+    private String refusal = "";
+
     /** Whether a node has said that what is waited for had not come; only time was missing then. */
     private boolean waited;
 
@@ -220,7 +223,8 @@ final class NetworkRequester implements Requester {
         }
         maybeExecuted |= no.refusal() == Refusal.OUTCOME_UNKNOWN;
         refused = no;
-        problem = target + ": " + no.message();
+        refusal = target + ": " + no.message();
+        problem = refusal;
         return null;
       }
       prefer(target, reply.leaderAddress());
@@ -251,7 +255,8 @@ final class NetworkRequester implements Requester {
 
     /** What to throw when there will be no more attempts. Requests that ask or wait have changed nothing. */
     private RaftoralException over(String why) {
-      String details = why + " (nodes " + addresses + "; last: " + problem + ")";
+      String before = refusal.isEmpty() || refusal.equals(problem) ? "" : "; before: " + refusal;
+      String details = why + " (nodes " + addresses + "; last: " + problem + before + ")";
       return switch (request) {
         case Request.Command command when maybeExecuted ->
             new RequestOutcomeUnknownException(

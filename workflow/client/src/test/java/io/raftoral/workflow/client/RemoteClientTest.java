@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class RemoteClientTest {
@@ -169,6 +170,23 @@ class RemoteClientTest {
     try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
       RefusedException e = catchThrowableOfType(RefusedException.class, () -> client.describe("id"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.NO_LEADER);
+    }
+  }
+
+  @Test
+  void theLastRefusalIsToldThoughALaterAttemptHadNoAnswer() {
+    List<Consumer<RaftoralClient>> requests =
+        List.of(
+            client -> client.start("order", "id", "{}"),
+            client -> client.handle("id").signal("go", "now"),
+            client -> client.handle("id", String.class).result(Duration.ofMillis(300)),
+            client -> client.describe("id"));
+    for (Consumer<RaftoralClient> request : requests) {
+      nodes.clear();
+      node(A).thenRefuse(Refusal.OVERLOADED).thenHang();
+      try (RaftoralClient client = client(Duration.ofMillis(300), A)) {
+        assertThatThrownBy(() -> request.accept(client)).hasMessageContaining("refused by the test");
+      }
     }
   }
 
