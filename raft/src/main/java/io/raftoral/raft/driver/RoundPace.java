@@ -8,7 +8,8 @@ package io.raftoral.raft.driver;
  * majority is fast compared with a sync, a command that is sent during a round would only queue in front of a disk and delay the
  * commands after it: it waits here, and shares an entry with them. It could not be committed before the round under way in any case.
  * (The idea is Nagle's, RFC 896, with entries for packets.) Where the network is slow, such as between data centres, commands leave at
- * once and rounds overlap. The quickest round of late tells the distance: the others have also waited for busy processors.
+ * once and rounds overlap. The quickest round of late tells the distance: the others have also waited for busy processors. They
+ * also overlap when many commands wait, and no fewer than are under way: then processors work on one entry while disks sync the other.
  *
  * <p><b>A little longer, under load.</b> A round costs every node about as much processor time with three commands as with thirty. When
  * rounds take twice as long as the quickest one, they are waiting for processors or disks, and fewer of them leave more for the work. So
@@ -78,7 +79,7 @@ final class RoundPace {
     }
     if (ended < proposed) {
       meanwhile = waiting;
-      return true;
+      return waiting < Math.max(ENOUGH_COMMANDS, inRound);
     }
     long queuedNanos = roundNanos - quickest;
     if (queuedNanos < quickest || meanwhile == 0 || waiting >= Math.min(ENOUGH_COMMANDS, inRound + meanwhile)) {

@@ -65,6 +65,17 @@ class RoundPaceTest {
   }
 
   @Test
+  void roundsOverlapWhenManyWaitAndNoFewerThanAreUnderWay() {
+    rounds(200_000, 300_000);
+    pace.proposed(++index, 3);
+    assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS - 1)).isTrue();
+    assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS)).isFalse();
+    pace.proposed(++index, 500);
+    assertThat(pace.holds(499)).isTrue();
+    assertThat(pace.holds(500)).isFalse();
+  }
+
+  @Test
   void holdsNothingWhereTheNetworkTakesLongerThanTheDisk() {
     rounds(200_000, 1_000_000);
     pace.proposed(index + 1, 1);
