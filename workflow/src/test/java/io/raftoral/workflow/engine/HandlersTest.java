@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
@@ -87,6 +89,31 @@ class HandlersTest extends Scenarios {
         note("a", "a"),
         note("b", "ab"),
         HandlersTest::signalChild);
+  }
+
+  @Test
+  void aChildsEndDoesNotOvertakeASignalOfTheSameBatch() {
+    TestCluster three =
+        started(
+            (context, input) -> {
+              ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
+              context.<String>onSignal("add", String.class, seen::set);
+              for (var child : List.of(context.startChild(CHILD, "a", "wait"), context.startChild(CHILD, "b", "wait"))) {
+                assertThatThrownBy(child::result).isInstanceOf(WorkflowFailedException.class);
+              }
+              return seen.get();
+            });
+    for (Request.Command request :
+        List.of(
+            new Request.Cancel("a", "c", "enough", true),
+            new Request.Start(CHILD.name(), 0, "between", json("\"wait\"")),
+            new Request.Signal("w", "s", "add", json("\"in time\""), false),
+            new Request.Cancel("b", "c", "enough", true))) {
+      var _ = three.engine(1).requests().execute(request);
+    }
+    three.node(1).threadsInterfere = true;
+    three.settle();
+    assertThat(three.describe(2, "w").result()).isEqualTo("\"in time\"");
   }
 
   @Test

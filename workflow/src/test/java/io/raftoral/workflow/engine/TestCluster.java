@@ -79,6 +79,10 @@ final class TestCluster {
     final List<Long> activations = new ArrayList<>();
     @Nullable WorkflowEngine engine;
     long delivered;
+
+    /** Whether threads run in the midst of a batch, as real ones may: the store has all of it, and they were told of a part. */
+    boolean threadsInterfere;
+
     private long believesInTerm;
     private boolean believesToLead;
 
@@ -113,6 +117,13 @@ final class TestCluster {
       @Override
       public void activated(String node, long activeTerm) {
         activations.add(activeTerm);
+      }
+
+      @Override
+      public void checkpointApplied(String node, String workflowId, long position, long inTerm) {
+        if (threadsInterfere) {
+          runtime.runUntilIdle();
+        }
       }
 
       @Override

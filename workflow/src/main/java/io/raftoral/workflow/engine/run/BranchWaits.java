@@ -135,21 +135,30 @@ final class BranchWaits {
     @Override
     public @Nullable Outcome poll() {
       InboxEntry entry = next();
+      Outcome came = entry == null ? other.poll() : null;
+      entry = came == null ? entry : before(came);
       return entry == null
-          ? other.poll()
+          ? came
           : reception.taken(entry, entry.name().equals(signal) ? type : reception.handledAs(entry));
     }
 
     @Override
     public @Nullable Outcome pollBeforeCommit() {
       Outcome ahead = other.pollBeforeCommit();
-      return ahead == null || next() != null ? null : ahead;
+      return ahead == null || next() != null || before(ahead) != null ? null : ahead;
     }
 
     private @Nullable InboxEntry next() {
-      return signals.isEmpty()
-          ? null
-          : reception.first(each -> signals.contains(each.name()) && !(each.update() && each.name().equals(signal)));
+      return signals.isEmpty() ? null : reception.first(this::takes);
+    }
+
+    /** A child's end is read from the store, which has signals of the same batch before the run is told of them. */
+    private @Nullable InboxEntry before(Outcome came) {
+      return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstStored(this::takes) : null;
+    }
+
+    private boolean takes(InboxEntry entry) {
+      return signals.contains(entry.name()) && !(entry.update() && entry.name().equals(signal));
     }
 
     @Override

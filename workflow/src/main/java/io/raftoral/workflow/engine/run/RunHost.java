@@ -572,7 +572,7 @@ final class RunHost {
    */
   @Nullable InboxEntry signal(Predicate<InboxEntry> wanted) {
     if (!knowsSignals) {
-      return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
+      return storedSignal(wanted);
     }
     long last = asks.signals();
     long[] first = {last + 1};
@@ -589,6 +589,11 @@ final class RunHost {
                 });
     firstSignal = first[0];
     return found;
+  }
+
+  /** The same of all that the store has, which is ahead of what this object was told. */
+  @Nullable InboxEntry storedSignal(Predicate<InboxEntry> wanted) {
+    return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
   }
 
   /** Why the run is to end, null if it is not. */

@@ -192,6 +192,12 @@ final class SignalReception {
     return incarnation.host().signal(entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
   }
 
+  /** The same, also among those of which the run is about to be told. */
+  @Nullable InboxEntry firstStored(Predicate<InboxEntry> wanted) {
+    Incarnation incarnation = context.branch().incarnation();
+    return incarnation.host().storedSignal(entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
+  }
+
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // null only if T may be, the type's
   <T extends @Nullable Object> T receive(String signal, Type type) {
     return (T) received(signal, type, BranchWaits.NO_TIMER).map(Value::value).orElse(null);
