@@ -28,6 +28,9 @@ final class RoundPace {
   /** The quickest round is looked for among so many, and as many before them. */
   static final int WINDOW_ROUNDS = 128;
 
+  /** Or among fewer that have taken so long together: the near follower may have died, and the majority be far away. */
+  static final long WINDOW_NANOS = 1_000_000_000;
+
   /** Rounds are short if they can take less than so many times what the leader's own disk takes. */
   private static final int SHORT_ROUND_WRITES = 2;
 
@@ -56,11 +59,12 @@ final class RoundPace {
 
   private long roundNanos;
 
-  /** The quickest round of this window and of the one before, and how many this one has had. */
+  /** The quickest round of this window and of the one before, and how many this one has had in what time. */
   private long quickestNanos = Long.MAX_VALUE;
 
   private long quickestBeforeNanos = Long.MAX_VALUE;
   private int rounds;
+  private long windowNanos;
 
   /** How many commands the newest round has, and how many have come while it was under way. */
   private int inRound;
@@ -124,8 +128,10 @@ final class RoundPace {
   private void took(long nanos) {
     roundNanos = smoothed(roundNanos, nanos);
     quickestNanos = Math.min(quickestNanos, nanos);
-    if (++rounds == WINDOW_ROUNDS) {
+    windowNanos += nanos;
+    if (++rounds == WINDOW_ROUNDS || windowNanos >= WINDOW_NANOS) {
       rounds = 0;
+      windowNanos = 0;
       quickestBeforeNanos = quickestNanos;
       quickestNanos = Long.MAX_VALUE;
     }

@@ -37,12 +37,16 @@ class RoundPaceTest {
   /** Entries that took so long, one after the other. */
   private void rounds(long writeNanos, long roundNanos) {
     for (int i = 0; i < 100; i++) {
-      pace.proposed(++index, 1);
-      clock.nanos += writeNanos;
-      pace.written(index);
-      clock.nanos += roundNanos - writeNanos;
-      pace.ended(index);
+      round(writeNanos, roundNanos);
     }
+  }
+
+  private void round(long writeNanos, long roundNanos) {
+    pace.proposed(++index, 1);
+    clock.nanos += writeNanos;
+    pace.written(index);
+    clock.nanos += roundNanos - writeNanos;
+    pace.ended(index);
   }
 
   @Test
@@ -114,7 +118,17 @@ class RoundPaceTest {
   void forgetsTheQuickestRoundWhenTheMajorityHasMovedAway() {
     rounds(200_000, 300_000);
     for (long end = index + 2 * RoundPace.WINDOW_ROUNDS; index < end; ) {
-      rounds(200_000, 20_000_000);
+      rounds(200_000, 1_000_000);
+    }
+    pace.proposed(index + 1, 1);
+    assertThat(pace.holds(1)).isFalse();
+  }
+
+  @Test
+  void forgetsItWithinSecondsHoweverFewRoundsFitIntoThese() {
+    rounds(200_000, 300_000);
+    for (long end = clock.nanos + 2 * RoundPace.WINDOW_NANOS; clock.nanos < end; ) {
+      round(200_000, 100_000_000);
     }
     pace.proposed(index + 1, 1);
     assertThat(pace.holds(1)).isFalse();
@@ -143,7 +157,7 @@ class RoundPaceTest {
 
   @Test
   void thePauseHasABound() {
-    endRoundUnderLoad(1_000_000_000, 10, 3);
+    endRoundUnderLoad(8_000_000, 10, 3);
     assertThat(pace.holds(3)).isTrue();
     assertThat(clock.wakesWithinNanos).isEqualTo(RoundPace.MAX_PAUSE_NANOS);
   }
