@@ -95,6 +95,11 @@ public final class LargeMedia {
     return put(new Content(BYTES, bytes));
   }
 
+  /** Keeps a text, for a tool of the workflow class to return in its place. Throws as {@link #put(byte[])} does. */
+  public StoredText put(String text) {
+    return new StoredText(put(new Content(TEXT, text.getBytes(StandardCharsets.UTF_8))));
+  }
+
   /**
    * What a reference stands for; a text as UTF-8.
    *

@@ -30,7 +30,7 @@ public final class MediaException extends RuntimeException {
       throw new MediaException(
           failed.getMessage() + ". Give all nodes a MediaStore (a bean, raftoral.ai.media.directory, or ModelCalls.withMedia), which"
               + " takes what is large in answers and in results of other beans' tools; a @SideEffect method returns what LargeMedia.put gives"
-              + " it. Then restart the run, which makes this call again",
+              + " it, which for a tool is the StoredText of put(String). Then restart the run, which makes this call again",
           failed);
     }
   }

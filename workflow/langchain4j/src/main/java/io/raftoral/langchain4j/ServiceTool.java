@@ -10,6 +10,7 @@ import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.StoredText;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.weave.Twin;
@@ -77,7 +78,7 @@ final class ServiceTool implements ToolExecutor {
     }
     if (isWorkflowCode) {
       try {
-        return tool.executeWithContext(request, context);
+        return forModel(tool.executeWithContext(request, context));
       } catch (ToolExecutionException failed) {
         // What ends the run is not for the model.
         if (failed.getCause() instanceof Error error) {
@@ -92,6 +93,11 @@ final class ServiceTool implements ToolExecutor {
     } catch (SideEffectFailedException failed) {
       throw new ToolExecutionException(failed.failureMessage());
     }
+  }
+
+  /** The model is to get a stored text itself, and not the JSON of its record. */
+  private ToolExecutionResult forModel(ToolExecutionResult result) {
+    return result.result() instanceof StoredText stored ? ToolExecutionResult.builder().result(stored).resultText(stored.reference()).build() : result;
   }
 
   /** A text, as most results are; one with images or several parts as a message. */

@@ -21,6 +21,7 @@ import dev.langchain4j.model.chat.response.ChatResponse;
 import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.MediaStore;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.StoredText;
 import io.raftoral.agents.ToolCalls;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.langchain4j.AiServiceTest.Assistant;
@@ -51,6 +52,7 @@ class LargeMediaTest {
   private static final Image LARGE = image(1, 1_200_000);
   private static final Image SMALL = image(2, 100);
   private static final String PHOTO = "photo ";
+  private static final String REPORT = "a long report. ".repeat(100_000);
 
   private static Image image(int seed, int length) {
     byte[] bytes = new byte[length];
@@ -91,6 +93,12 @@ class LargeMediaTest {
     String own() {
       return camera.large().base64Data();
     }
+
+    @Tool("A long report")
+    @SideEffect
+    StoredText stored() {
+      return durable.models().media().put(REPORT);
+    }
   }
 
   /** Another bean. */
@@ -126,7 +134,7 @@ class LargeMediaTest {
   private final Camera camera = new Camera();
   private final ScriptedProvider provider =
       ScriptedProvider.start(
-          0, request -> List.of("large", "small", "own").contains(request.lastMessage()) ? tool(request.lastMessage(), "{}") : text("seen"));
+          0, request -> List.of("large", "small", "own", "stored").contains(request.lastMessage()) ? tool(request.lastMessage(), "{}") : text("seen"));
   private final ChatModel claude = AnthropicChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("claude").build();
 
   @AfterEach
@@ -199,5 +207,11 @@ class LargeMediaTest {
   @Test
   void theStrictestLintFindsNothingInAConversation() {
     assertThatCode(() -> Raftoral.node("n1").lint(LintPolicy.parse("error")).register(Talk.class, withStore(), claude, camera)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void theModelGetsTheTextThatAToolOfTheWorkflowHasStored() {
+    talk(withStore(), claude, "stored");
+    assertThat(provider.requests().getLast().lastMessage().equals(REPORT)).isTrue();
   }
 }

@@ -2,6 +2,7 @@ package io.raftoral.spring.ai;
 
 import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.StoredText;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WovenClass;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -21,6 +23,7 @@ import org.springframework.ai.tool.definition.ToolDefinition;
 import org.springframework.ai.tool.execution.ToolExecutionException;
 import org.springframework.ai.tool.metadata.ToolMetadata;
 import org.springframework.ai.tool.method.MethodToolCallback;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait, and call side effects. All others are side
@@ -71,12 +74,15 @@ final class WorkflowTool implements ToolCallback {
 
   /** Whether a tool is a method of the workflow's own object, or of one that belongs to it. */
   private static boolean isWoven(MethodToolCallback method) {
+    Object object = field(method, "toolObject");
+    return object != null && (object.getClass().isAnnotationPresent(WovenClass.class) || Twin.original(object.getClass()) != object.getClass());
+  }
+
+  private static @Nullable Object field(MethodToolCallback method, String name) {
     try {
-      Field field = MethodToolCallback.class.getDeclaredField("toolObject");
+      Field field = MethodToolCallback.class.getDeclaredField(name);
       field.setAccessible(true);
-      Object object = field.get(method);
-      return object != null
-          && (object.getClass().isAnnotationPresent(WovenClass.class) || Twin.original(object.getClass()) != object.getClass());
+      return field.get(method);
     } catch (ReflectiveOperationException | RuntimeException changed) {
       throw new IllegalStateException(
           "this release of Spring AI does not tell whose method tool " + method.getToolDefinition().name()
@@ -112,7 +118,7 @@ final class WorkflowTool implements ToolCallback {
   /** Spring AI tells the model what a tool has thrown, and goes on. What ends the run is not for the model. */
   private String here(String input, @Nullable ToolContext context) {
     try {
-      return tool.call(input, context);
+      return forModel(tool.call(input, context));
     } catch (ToolExecutionException failed) {
       MediaException.throwIfCauseOf(failed.getCause());
       switch (failed.getCause()) {
@@ -122,6 +128,13 @@ final class WorkflowTool implements ToolCallback {
         case null, default -> throw failed;
       }
     }
+  }
+
+  /** The model is to get a stored text itself, and not the JSON of its record. */
+  private String forModel(String result) {
+    boolean isStored = field((MethodToolCallback) tool, "toolMethod") instanceof Method method && method.getReturnType() == StoredText.class;
+    StoredText stored = isStored ? JsonMapper.shared().readValue(result, StoredText.class) : null;
+    return stored == null ? result : stored.reference();
   }
 
   private String elsewhere(String name, String input, @Nullable ToolContext context) {

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.MediaStore;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.StoredText;
 import io.raftoral.agents.ToolCalls;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.simulation.junit.SimulatedCluster;
@@ -102,11 +103,18 @@ class LargeMediaTest {
     String own() {
       return archive.report();
     }
+
+    @Tool(description = "The report, by way of the store")
+    @SideEffect
+    StoredText stored() {
+      return archive.media.put(archive.report());
+    }
   }
 
   /** Another bean. */
   static class Archive {
     final AtomicInteger calls = new AtomicInteger();
+    volatile LargeMedia media = LargeMedia.NONE;
 
     @Tool(description = "The report")
     String report() {
@@ -142,7 +150,7 @@ class LargeMediaTest {
           0,
           request ->
               switch (request.lastMessage()) {
-                case "report", "own" -> tool(request.lastMessage(), "{}");
+                case "report", "own", "stored" -> tool(request.lastMessage(), "{}");
                 case "at length" -> text(REPORT);
                 default -> text("seen");
               });
@@ -227,5 +235,12 @@ class LargeMediaTest {
         .hasMessageContainingAll("more than the 1048576", "Give all nodes a MediaStore");
     assertThat(provider.requests()).hasSize(1);
     assertThat(archive.calls.get()).isEqualTo(question.equals("at length") ? 0 : 1);
+  }
+
+  @Test
+  void theModelGetsTheTextThatAToolOfTheWorkflowHasStored() {
+    archive.media = media();
+    talk(withStore(false), SupportAgentTest.model(provider), Talk.Question.of("stored"));
+    assertThat(provider.requests().getLast().lastMessage().equals(REPORT)).isTrue();
   }
 }
