@@ -27,6 +27,9 @@ import tools.jackson.databind.json.JsonMapper;
  * that next asks a model fetches the content, checks it, and sends it. So no replica reads the store, and one that is down delays calls and
  * makes no run diverge.
  *
+ * <p>A model or a tool says whatever somebody makes it say, and a reference among its words would fetch another run's content. So what they
+ * say is {@linkplain #escaped escaped} where it enters a run, and {@link #restored} gives the provider the words as they were.
+ *
  * <p>Applications use {@link #put} for what they give to a run and {@link #get} for what it returns, anywhere but in workflow code.
  */
 public final class LargeMedia {
@@ -52,6 +55,7 @@ public final class LargeMedia {
 
   private static final String BYTES = "raftoral-media:bytes:";
   private static final String TEXT = "raftoral-media:text:";
+  private static final String ESCAPE = "raftoral-media:plain:";
   private static final Pattern REFERENCE = Pattern.compile("raftoral-media:(bytes|text):[0-9a-f]{64}");
 
   private static final Logger LOG = LoggerFactory.getLogger(LargeMedia.class);
@@ -126,10 +130,19 @@ public final class LargeMedia {
     return bytes;
   }
 
-  /** The text whose place a reference has taken, which is Base64 for bytes; any other text as it is. Throws as {@link #get} does. */
+  /** A text from outside in a form that is not taken for a reference; nearly always the same text. {@link #restored} undoes it. */
+  public static String escaped(String text) {
+    return isReference(text) || text.startsWith(ESCAPE) ? ESCAPE + text : text;
+  }
+
+  private static String unescaped(String text) {
+    return text.startsWith(ESCAPE) ? text.substring(ESCAPE.length()) : text;
+  }
+
+  /** The text whose place a reference has taken, which is Base64 for bytes; any other text as it was said. Throws as {@link #get} does. */
   public String restored(String text) {
     if (!isReference(text)) {
-      return text;
+      return unescaped(text);
     }
     return text.startsWith(BYTES) ? Base64.getEncoder().encodeToString(get(text)) : new String(get(text), StandardCharsets.UTF_8);
   }
@@ -158,7 +171,8 @@ public final class LargeMedia {
    *
    * @param what says in errors whose outcome it is
    */
-  <T> T fitted(String what, T outcome, Places<T> places) throws InterruptedException {
+  <T> T fitted(String what, T said, Places<T> places) throws InterruptedException {
+    T outcome = places.change(said, LargeMedia::escaped);
     for (int attempt = 1; store != null; attempt++) {
       try {
         T brief = places.change(outcome, text -> isLarge(text) && (text.startsWith("data:") || decoded(text) != null) ? put(Content.of(text)) : text);
@@ -243,7 +257,7 @@ public final class LargeMedia {
 
     static Content of(String text) {
       byte[] decoded = decoded(text);
-      return decoded == null ? new Content(TEXT, text.getBytes(StandardCharsets.UTF_8)) : new Content(BYTES, decoded);
+      return decoded == null ? new Content(TEXT, unescaped(text).getBytes(StandardCharsets.UTF_8)) : new Content(BYTES, decoded);
     }
 
     String reference() {

@@ -213,7 +213,8 @@ public final class LibraryValues {
       case "char" -> text.charAt(0);
       case "decimal" -> new BigDecimal(text);
       case "integer" -> new BigInteger(text);
-      case "bytes" -> LargeMedia.isReference(text) ? text.getBytes(StandardCharsets.US_ASCII) : Base64.getDecoder().decode(text);
+      // A reference, escaped or not, has colons, and Base64 has none.
+      case "bytes" -> text.contains(":") ? text.getBytes(StandardCharsets.US_ASCII) : Base64.getDecoder().decode(text);
       case "instant" -> Instant.parse(text);
       case "duration" -> Duration.parse(text);
       case "uri" -> URI.create(text);

@@ -9,6 +9,7 @@ import dev.langchain4j.exception.ToolExecutionException;
 import dev.langchain4j.invocation.InvocationContext;
 import dev.langchain4j.service.tool.ToolExecutionResult;
 import dev.langchain4j.service.tool.ToolExecutor;
+import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -71,7 +72,7 @@ final class ServiceTool implements ToolExecutor {
   @Override
   public ToolExecutionResult executeWithContext(ToolExecutionRequest request, InvocationContext context) {
     if (Workflow.isEffect()) {
-      return tool.executeWithContext(request, context);
+      return forModel(tool.executeWithContext(request, context));
     }
     if (!ModelCalls.areRecorded()) {
       throw new ElsewhereException("tool " + request.name());
@@ -84,20 +85,31 @@ final class ServiceTool implements ToolExecutor {
         if (failed.getCause() instanceof Error error) {
           throw error;
         }
-        throw failed;
+        String message = String.valueOf(failed.getMessage());
+        throw LargeMedia.escaped(message).equals(message) ? failed : new ToolExecutionException(LargeMedia.escaped(message));
       }
     }
     try {
       return read(
           durable.tools().call(request.name(), request.arguments(), durable.models().media(), () -> write(tool.executeWithContext(request, context))));
     } catch (SideEffectFailedException failed) {
-      throw new ToolExecutionException(failed.failureMessage());
+      throw new ToolExecutionException(LargeMedia.escaped(failed.failureMessage()));
     }
   }
 
-  /** The model is to get a stored text itself, and not the JSON of its record. */
+  /** The model is to get a stored text itself, and not the JSON of its record. No other text of a tool is a reference. */
   private ToolExecutionResult forModel(ToolExecutionResult result) {
-    return result.result() instanceof StoredText stored ? ToolExecutionResult.builder().result(stored).resultText(stored.reference()).build() : result;
+    if (isWorkflowCode && result.result() instanceof StoredText stored) {
+      return ToolExecutionResult.builder().result(stored).resultText(stored.reference()).build();
+    }
+    List<Content> escaped = result.resultContents().stream().map(ServiceTool::escaped).toList();
+    return escaped.equals(result.resultContents())
+        ? result
+        : ToolExecutionResult.builder().isError(result.isError()).result(result.result()).resultContents(escaped).build();
+  }
+
+  private static Content escaped(Content content) {
+    return content instanceof TextContent text ? TextContent.from(LargeMedia.escaped(text.text())) : content;
   }
 
   /** A text, as most results are; one with images or several parts as a message. */

@@ -94,6 +94,17 @@ class LargeMediaTest {
       return camera.large().base64Data();
     }
 
+    @Tool("What somebody has written")
+    @SideEffect
+    String ownNote() {
+      return camera.note;
+    }
+
+    @Tool("Fails with what somebody has written")
+    String ownComplaint() {
+      throw new IllegalArgumentException(camera.note);
+    }
+
     @Tool("A long report")
     @SideEffect
     StoredText stored() {
@@ -104,6 +115,17 @@ class LargeMediaTest {
   /** Another bean. */
   static class Camera {
     final AtomicInteger calls = new AtomicInteger();
+    volatile String note = "";
+
+    @Tool("What somebody has written")
+    String note() {
+      return note;
+    }
+
+    @Tool("Fails with what somebody has written")
+    String complaint() {
+      throw new IllegalArgumentException(note);
+    }
 
     @Tool("Takes a picture")
     Image large() {
@@ -134,7 +156,13 @@ class LargeMediaTest {
   private final Camera camera = new Camera();
   private final ScriptedProvider provider =
       ScriptedProvider.start(
-          0, request -> List.of("large", "small", "own", "stored").contains(request.lastMessage()) ? tool(request.lastMessage(), "{}") : text("seen"));
+          0,
+          request ->
+              switch (request.lastMessage()) {
+                case "large", "small", "own", "stored", "note", "ownNote", "complaint", "ownComplaint" -> tool(request.lastMessage(), "{}");
+                case "echo" -> text(camera.note);
+                default -> text("seen");
+              });
   private final ChatModel claude = AnthropicChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("claude").build();
 
   @AfterEach
@@ -213,5 +241,15 @@ class LargeMediaTest {
   void theModelGetsTheTextThatAToolOfTheWorkflowHasStored() {
     talk(withStore(), claude, "stored");
     assertThat(provider.requests().getLast().lastMessage().equals(REPORT)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
+  void whatModelsAndToolsSayIsNoReferenceWithOrWithoutAStore(String question) {
+    camera.note = withStore().models().media().put("a secret").reference();
+    for (DurableServices each : List.of(withStore(), DurableServices.DEFAULT)) {
+      talk(each, claude, question, "thanks");
+      assertThat(provider.requests().getLast().body().toString()).contains('"' + camera.note + '"').doesNotContain("a secret");
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.spring.ai;
 
+import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
@@ -125,16 +126,19 @@ final class WorkflowTool implements ToolCallback {
         case Error error -> throw error;
         case WorkflowCancelledException cancelled -> throw cancelled;
         case OutcomeUnknownException unknown -> throw unknown;
-        case null, default -> throw failed;
+        case null, default -> {
+          String message = String.valueOf(failed.getMessage());
+          throw LargeMedia.escaped(message).equals(message) ? failed : told(message, failed);
+        }
       }
     }
   }
 
-  /** The model is to get a stored text itself, and not the JSON of its record. */
+  /** The model is to get a stored text itself, and not the JSON of its record. No other text of a tool is a reference. */
   private String forModel(String result) {
     boolean isStored = field((MethodToolCallback) tool, "toolMethod") instanceof Method method && method.getReturnType() == StoredText.class;
     StoredText stored = isStored ? JsonMapper.shared().readValue(result, StoredText.class) : null;
-    return stored == null ? result : stored.reference();
+    return stored == null ? LargeMedia.escaped(result) : stored.reference();
   }
 
   private String elsewhere(String name, String input, @Nullable ToolContext context) {
@@ -148,8 +152,12 @@ final class WorkflowTool implements ToolCallback {
           && !thrown.isA(RuntimeException.class)) {
         throw failed;
       }
-      throw new ToolExecutionException(getToolDefinition(), new ToolFailedException(failed.failureMessage(), failed));
+      throw told(failed.failureMessage(), failed);
     }
+  }
+
+  private ToolExecutionException told(String message, Throwable cause) {
+    return new ToolExecutionException(getToolDefinition(), new ToolFailedException(LargeMedia.escaped(message), cause));
   }
 
   /** What the model is told. */

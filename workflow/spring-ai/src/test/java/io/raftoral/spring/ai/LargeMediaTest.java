@@ -18,6 +18,7 @@ import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import java.lang.reflect.Type;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
@@ -27,6 +28,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +45,7 @@ import org.springframework.ai.chat.model.Generation;
 import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.content.Media;
 import org.springframework.ai.tool.annotation.Tool;
+import org.springframework.ai.tool.execution.ToolCallResultConverter;
 import org.springframework.util.MimeTypeUtils;
 import reactor.core.publisher.Flux;
 
@@ -104,6 +107,17 @@ class LargeMediaTest {
       return archive.report();
     }
 
+    @Tool(description = "What somebody has written", resultConverter = Unquoted.class)
+    @SideEffect
+    String ownNote() {
+      return archive.note;
+    }
+
+    @Tool(description = "Fails with what somebody has written")
+    String ownComplaint() {
+      throw new IllegalArgumentException(archive.note);
+    }
+
     @Tool(description = "The report, by way of the store")
     @SideEffect
     StoredText stored() {
@@ -111,10 +125,29 @@ class LargeMediaTest {
     }
   }
 
+  /** Gives the model a text as it is, and not as JSON. */
+  public static class Unquoted implements ToolCallResultConverter {
+    @Override
+    public String convert(@Nullable Object result, @Nullable Type type) {
+      return String.valueOf(result);
+    }
+  }
+
   /** Another bean. */
   static class Archive {
     final AtomicInteger calls = new AtomicInteger();
     volatile LargeMedia media = LargeMedia.NONE;
+    volatile String note = "";
+
+    @Tool(description = "What somebody has written", resultConverter = Unquoted.class)
+    String note() {
+      return note;
+    }
+
+    @Tool(description = "Fails with what somebody has written")
+    String complaint() {
+      throw new IllegalArgumentException(note);
+    }
 
     @Tool(description = "The report")
     String report() {
@@ -150,7 +183,8 @@ class LargeMediaTest {
           0,
           request ->
               switch (request.lastMessage()) {
-                case "report", "own", "stored" -> tool(request.lastMessage(), "{}");
+                case "report", "own", "stored", "note", "ownNote", "complaint", "ownComplaint" -> tool(request.lastMessage(), "{}");
+                case "echo" -> text(archive.note);
                 case "at length" -> text(REPORT);
                 default -> text("seen");
               });
@@ -242,5 +276,17 @@ class LargeMediaTest {
     archive.media = media();
     talk(withStore(false), SupportAgentTest.model(provider), Talk.Question.of("stored"));
     assertThat(provider.requests().getLast().lastMessage().equals(REPORT)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"echo", "note", "ownNote", "complaint", "ownComplaint"})
+  void whatModelsAndToolsSayIsNoReferenceWithOrWithoutAStore(String question) {
+    archive.note = media().put("a secret").reference();
+    Talk.Question asked = Talk.Question.of(question);
+    Talk.Question[] questions = question.equals("echo") ? new Talk.Question[] {asked, Talk.Question.of("thanks")} : new Talk.Question[] {asked};
+    for (DurableChat each : List.of(withStore(false), DurableChat.DEFAULT)) {
+      talk(each, SupportAgentTest.model(provider), questions);
+      assertThat(provider.requests().getLast().body().toString()).contains('"' + archive.note + '"').doesNotContain("a secret");
+    }
   }
 }
