@@ -1,6 +1,9 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.ConfigurationException;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -15,9 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes a library's own retries out of a model. They would multiply the attempts of {@link ModelCalls}, keep a side effect busy, and die with
@@ -38,6 +44,8 @@ public final class LibraryRetries {
   /** How deep models are looked for within others. */
   private static final int MAX_DEPTH = 8;
 
+  private static final Logger LOG = LoggerFactory.getLogger(LibraryRetries.class);
+
   private final String library;
   private final List<Class<?>> models;
   private final UnaryOperator<Object> setting;
@@ -46,6 +54,32 @@ public final class LibraryRetries {
 
   /** Each run asks for the same few models; empty for those that need no copy. */
   private final Map<Object, Optional<Object>> copies = Collections.synchronizedMap(new WeakHashMap<>());
+
+  /** Models of the application in which no retries were found. */
+  private final Set<Identity> checked = ConcurrentHashMap.newKeySet();
+
+  private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
+
+  /** A weak key that does not call a model's {@code hashCode}, which may read state that other threads change. */
+  private static final class Identity extends WeakReference<Object> {
+    private final int hash;
+
+    Identity(Object model, ReferenceQueue<Object> collected) {
+      super(model, collected);
+      hash = System.identityHashCode(model);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      Object model = get();
+      return this == other || model != null && other instanceof Identity that && that.refersTo(model);
+    }
+
+    @Override
+    public int hashCode() {
+      return hash;
+    }
+  }
 
   /**
    * For the models of one library.
@@ -72,7 +106,7 @@ public final class LibraryRetries {
   public <M> M off(Class<M> kind, M model) {
     try {
       if (!isOfLibrary(model.getClass())) {
-        check(model, model, 0);
+        checkOnce(model);
         return model;
       }
       if (!copies.containsKey(model)) {
@@ -89,6 +123,17 @@ public final class LibraryRetries {
     return type.getName().startsWith(library);
   }
 
+  private void checkOnce(Object model) throws ReflectiveOperationException {
+    for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
+      checked.remove(gone);
+    }
+    Identity identity = new Identity(model, collected);
+    if (!checked.contains(identity)) {
+      check(model, model, 0);
+      checked.add(identity);
+    }
+  }
+
   /** Looks for retries in what may be a model, or hold some. */
   private void check(Object outer, @Nullable Object value, int depth) throws ReflectiveOperationException {
     if (value == null || depth > MAX_DEPTH) {
@@ -96,18 +141,35 @@ public final class LibraryRetries {
     }
     Collection<?> inner =
         switch (value) {
-          case Collection<?> all -> all;
-          case Map<?, ?> all -> all.values();
+          case Collection<?> all -> leadingModels(all);
+          case Map<?, ?> all -> leadingModels(all.values());
           case Object[] all -> Arrays.asList(all);
-          default -> models.stream().anyMatch(kind -> kind.isInstance(value)) ? partsWithoutRetries(outer, target.apply(value)) : List.of();
+          default -> isModel(value) ? partsWithoutRetries(outer, target.apply(value)) : List.of();
         };
     for (Object each : inner) {
-      // Collections of other things may be large.
-      if (each != null && value instanceof Collection<?> && models.stream().noneMatch(kind -> kind.isInstance(each))) {
-        return;
-      }
       check(outer, each, depth + 1);
     }
+  }
+
+  private boolean isModel(Object value) {
+    return models.stream().anyMatch(kind -> kind.isInstance(value));
+  }
+
+  /** Stops at the first value that is no model: collections of other things may be large. */
+  private List<@Nullable Object> leadingModels(Collection<?> values) {
+    List<@Nullable Object> found = new ArrayList<>();
+    try {
+      for (Object each : values) {
+        if (each != null && !isModel(each)) {
+          break;
+        }
+        found.add(each);
+      }
+    } catch (RuntimeException changed) {
+      // The collection is private to the model, whose lock is unknown here. Failing would end the run on this replica alone.
+      LOG.debug("a collection within a model has changed while it was searched for retries", changed);
+    }
+    return found;
   }
 
   private List<@Nullable Object> partsWithoutRetries(Object outer, Object model) throws ReflectiveOperationException {
