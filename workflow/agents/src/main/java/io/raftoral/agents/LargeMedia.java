@@ -1,6 +1,7 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.Workflow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public final class LargeMedia {
   /** Without a store: everything stays in the journal, if it fits. */
-  public static final LargeMedia NONE = new LargeMedia(null);
+  public static final LargeMedia NONE = new LargeMedia(null, RunLimits.DEFAULT.maxPayloadBytes());
 
   /** The name of the side effect that keeps what workflow code has. */
   public static final String EFFECT = "media";
@@ -45,8 +46,8 @@ public final class LargeMedia {
   /** Texts of more characters are large, and bytes whose Base64 has more. */
   static final int LARGE_CHARS = 64 << 10;
 
-  /** What fits into a value of 1 MiB, with room for differences between writers of JSON. */
-  private static final int FITTING_BYTES = 1_000_000;
+  /** Texts of no more characters stay in the journal even if their outcome does not fit: a reference would save little. */
+  private static final int SMALL_CHARS = 512;
 
   /** An answer that was paid for is lost if the store does not take it, so that is asked more than once. */
   private static final int PUTS = 3;
@@ -62,6 +63,9 @@ public final class LargeMedia {
 
   private final @Nullable MediaStore store;
 
+  /** Only side effects look at it, and their outcomes are recorded: so replicas decide alike even while their limits differ. */
+  private final int fittingBytes;
+
   /** Knows where a value has texts that may be large. */
   @FunctionalInterface
   public interface Places<T> {
@@ -69,13 +73,19 @@ public final class LargeMedia {
     T change(T value, UnaryOperator<String> change);
   }
 
-  private LargeMedia(@Nullable MediaStore store) {
+  private LargeMedia(@Nullable MediaStore store, int maxPayloadBytes) {
     this.store = store;
+    // Leaves room for differences between writers of JSON.
+    fittingBytes = maxPayloadBytes - maxPayloadBytes / 20;
   }
 
   /** Keeps them in a store. */
   public static LargeMedia in(MediaStore store) {
-    return new LargeMedia(store);
+    return in(store, RunLimits.DEFAULT.maxPayloadBytes());
+  }
+
+  static LargeMedia in(MediaStore store, int maxPayloadBytes) {
+    return new LargeMedia(store, maxPayloadBytes);
   }
 
   /** Whether a text stands for something in a store. */
@@ -166,8 +176,8 @@ public final class LargeMedia {
   // ---------------------------------------------------------------------------------------------- keeping
 
   /**
-   * The outcome of a side effect as its journal is to have it. Large media go by reference; large texts only if they would not fit, since
-   * workflow code may want to read them.
+   * The outcome of a side effect as its journal is to have it. Large media go by reference; texts only if they would not fit, the longest
+   * first, since workflow code may want to read them.
    *
    * @param what says in errors whose outcome it is
    */
@@ -176,7 +186,11 @@ public final class LargeMedia {
     for (int attempt = 1; store != null; attempt++) {
       try {
         T brief = places.change(outcome, text -> isLarge(text) && (text.startsWith("data:") || decoded(text) != null) ? put(Content.of(text)) : text);
-        return fits(brief) ? brief : places.change(brief, text -> isLarge(text) ? put(Content.of(text)) : text);
+        for (int chars = LARGE_CHARS; chars >= SMALL_CHARS && !fits(brief); chars /= 2) {
+          int longest = chars;
+          brief = places.change(brief, text -> text.length() > longest ? put(Content.of(text)) : text);
+        }
+        return brief;
       } catch (RuntimeException failed) {
         if (fits(outcome)) {
           LOG.warn("{} stays in the journal, since {} has not taken it", what, store, failed);
@@ -279,8 +293,8 @@ public final class LargeMedia {
     return text.length() > LARGE_CHARS;
   }
 
-  private static boolean fits(Object value) {
-    return JsonMapper.shared().writeValueAsBytes(value).length <= FITTING_BYTES;
+  private boolean fits(Object value) {
+    return JsonMapper.shared().writeValueAsBytes(value).length <= fittingBytes;
   }
 
   private static String name(String reference) {

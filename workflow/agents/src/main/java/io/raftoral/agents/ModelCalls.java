@@ -72,6 +72,11 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store));
   }
 
+  /** The same with a store, for nodes that were given another {@code NodeBuilder.maxPayloadBytes}. */
+  public ModelCalls withMedia(MediaStore store, int maxPayloadBytes) {
+    return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store, maxPayloadBytes));
+  }
+
   /** Messages that workflow code has, with references in place of what is large. A side effect keeps that, if there is any. */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
     return media.kept(messages, places, retry);

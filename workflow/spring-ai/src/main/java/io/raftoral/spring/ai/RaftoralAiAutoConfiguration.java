@@ -15,6 +15,7 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.spring.boot.WorkflowArgumentCustomizer;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -34,7 +35,9 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.unit.DataSize;
 
 /** Gives workflow classes chat clients, models and memories that are fit for workflows. */
 @AutoConfiguration(
@@ -55,7 +58,8 @@ public final class RaftoralAiAutoConfiguration {
       RaftoralAiProperties properties,
       ObjectProvider<RaftoralClient> client,
       ObjectProvider<Consumer<ModelAnswer>> listeners,
-      ObjectProvider<MediaStore> stores) {
+      ObjectProvider<MediaStore> stores,
+      Environment environment) {
     RetryPolicy retry =
         new RetryPolicy(properties.attempts(), properties.backoff(), properties.maxBackoff(), List.of(), List.of(), JITTER);
     RaftoralAiProperties.TenantSettings tenant = properties.budget().tenant();
@@ -73,7 +77,13 @@ public final class RaftoralAiAutoConfiguration {
     if (store == null && directory != null && !directory.isBlank()) {
       store = MediaStore.directory(Path.of(directory));
     }
-    return new DurableChat(store == null ? calls : calls.withMedia(store), new ToolCalls(properties.repeatableTools()), properties.stream());
+    int maxPayloadBytes =
+        Binder.get(environment)
+            .bind("raftoral.limits.payload", DataSize.class)
+            .map(size -> Math.toIntExact(size.toBytes()))
+            .orElseGet(RunLimits.DEFAULT::maxPayloadBytes);
+    return new DurableChat(
+        store == null ? calls : calls.withMedia(store, maxPayloadBytes), new ToolCalls(properties.repeatableTools()), properties.stream());
   }
 
   /** For what the application gives to runs, and gets from them. */

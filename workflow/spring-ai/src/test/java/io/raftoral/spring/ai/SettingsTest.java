@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.agents.Budget;
 import io.raftoral.agents.Budgets;
 import io.raftoral.agents.LargeMedia;
+import io.raftoral.agents.MediaException;
 import io.raftoral.agents.MediaStore;
 import io.raftoral.agents.Prices.Price;
 import io.raftoral.agents.TenantBudget;
 import io.raftoral.agents.TenantBudget.Period;
+import io.raftoral.agents.ToolCalls;
+import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.WorkflowType;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -75,5 +79,27 @@ class SettingsTest {
   })
   void whatMakesNoSenseStopsTheApplication(String property, String why) {
     context.withPropertyValues(property).run(failed -> assertThat(failed.getStartupFailure()).hasStackTraceContaining(why));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256KB, 400000, true", "16KB, 20000, true", "1MB, 400000, false", "4MB, 2000000, false"})
+  void aTextGoesToTheStoreIfItExceedsTheLimitForPayloads(String limit, int chars, boolean isStored, @TempDir Path directory) {
+    context
+        .withPropertyValues("raftoral.ai.media.directory=" + directory, "raftoral.limits.payload=" + limit)
+        .run(
+            started -> {
+              LargeMedia media = started.getBean(LargeMedia.class);
+              WorkflowType<Integer, Boolean> reader =
+                  WorkflowType.of("reader", 1, Integer.class, Boolean.class, (run, length) -> {
+                    try {
+                      return LargeMedia.isReference((String) ToolCalls.AT_MOST_ONCE.call("read", "{}", media, () -> ".".repeat(length)));
+                    } catch (MediaException beyondTheLimitOfSimulatedNodes) {
+                      return false;
+                    }
+                  });
+              try (VirtualCluster cluster = SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
+                assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);
+              }
+            });
   }
 }
