@@ -73,6 +73,15 @@ public final class LargeMedia {
     T change(T value, UnaryOperator<String> change);
   }
 
+  /** Marks what a store has thrown, whose HTTP status is not the provider's. */
+  static final class StoreFailedException extends UncheckedIOException {
+    private static final long serialVersionUID = 1L;
+
+    StoreFailedException(String message, Exception cause) {
+      super(message, cause instanceof IOException checked ? checked : new IOException(cause));
+    }
+  }
+
   private LargeMedia(@Nullable MediaStore store, int maxPayloadBytes) {
     this.store = store;
     // Leaves room for differences between writers of JSON.
@@ -125,11 +134,12 @@ public final class LargeMedia {
       throw new IllegalArgumentException("a text of " + reference.length() + " characters is no reference to a medium: ask isReference first");
     }
     String name = name(reference);
+    MediaStore source = store("read");
     byte[] bytes;
     try {
-      bytes = store("read").get(name).orElse(null);
-    } catch (IOException failed) {
-      throw new UncheckedIOException("medium " + name + " cannot be read from " + store + ": " + failed, failed);
+      bytes = source.get(name).orElse(null);
+    } catch (IOException | RuntimeException failed) {
+      throw new StoreFailedException("medium " + name + " cannot be read from " + store + ": " + failed, failed);
     }
     if (bytes == null || !sha256(bytes).equals(name)) {
       throw new MediaException(
@@ -238,10 +248,11 @@ public final class LargeMedia {
       throw new MediaException("a medium has " + content.bytes.length + " bytes, and may have " + MAX_BYTES + ": give the model a link to it", null);
     }
     String reference = content.reference();
+    MediaStore target = store("kept");
     try {
-      store("kept").put(name(reference), content.bytes);
-    } catch (IOException failed) {
-      throw new UncheckedIOException("a medium cannot be put into " + store + ": " + failed, failed);
+      target.put(name(reference), content.bytes);
+    } catch (IOException | RuntimeException failed) {
+      throw new StoreFailedException("a medium cannot be put into " + store + ": " + failed, failed);
     }
     return reference;
   }

@@ -35,13 +35,13 @@ record ProviderFailure(int status, @Nullable Duration delay) {
   /** Spring AI's own clients, such as that for Ollama, have the status in their texts alone: "HTTP 404 - no such model". */
   private static final Pattern STATUS_IN_TEXT = Pattern.compile("(?:HTTP )?([45]\\d\\d) - ");
 
-  /** Looks through an exception and its causes. */
+  /** Looks through an exception and its causes, but not into those of a media store. */
   static ProviderFailure of(Throwable thrown) {
     int status = 0;
     Duration inHeaders = null;
     Duration inText = null;
     Throwable each = thrown;
-    for (int i = 0; i < MAX_CAUSES && each != null; i++, each = each.getCause()) {
+    for (int i = 0; i < MAX_CAUSES && each != null && !(each instanceof LargeMedia.StoreFailedException); i++, each = each.getCause()) {
       status = status == 0 ? status(each) : status;
       inHeaders = inHeaders == null ? inHeaders(each) : inHeaders;
       inText = inText == null ? inText(String.valueOf(each.getMessage())) : inText;

@@ -28,9 +28,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MediaFaultsTest {
   private static final int TOO_LARGE = 1_200_000;
 
+  /** As the client of a bucket has it. */
+  public static final class ExpiredTokenException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public int statusCode() {
+      return 403;
+    }
+  }
+
   private final Map<String, byte[]> stored = new ConcurrentHashMap<>();
   private final AtomicInteger failingPuts = new AtomicInteger();
   private final AtomicInteger failingGets = new AtomicInteger();
+  private final AtomicInteger refusedGets = new AtomicInteger();
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicInteger paid = new AtomicInteger();
 
@@ -50,6 +60,9 @@ class MediaFaultsTest {
               reads.incrementAndGet();
               if (failingGets.getAndDecrement() > 0) {
                 throw new IOException("down");
+              }
+              if (refusedGets.getAndDecrement() > 0) {
+                throw new ExpiredTokenException();
               }
               return Optional.ofNullable(stored.get(name));
             }
@@ -139,5 +152,11 @@ class MediaFaultsTest {
     }
     assertThatThrownBy(() -> MediaStore.directory(directory).get("../media")).hasMessageContaining("64 hexadecimal digits");
     assertThatThrownBy(() -> media.put(new byte[LargeMedia.MAX_BYTES + 1])).hasMessageContaining("may have 67108864");
+  }
+
+  @Test
+  void aStoreThatRefusesIsWaitedForAndNotTakenForTheProvider() {
+    refusedGets.set(2);
+    assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
   }
 }
