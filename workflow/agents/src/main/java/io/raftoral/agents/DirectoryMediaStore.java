@@ -21,7 +21,7 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
   @Override
   public void put(String name, byte[] bytes) throws IOException {
     Path file = file(name);
-    Files.createDirectories(directory);
+    checkDirectory();
     Path part = directory.resolve(name + "." + UUID.randomUUID() + ".part");
     try {
       Files.write(part, bytes, StandardOpenOption.CREATE_NEW);
@@ -50,7 +50,15 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
       }
       return Optional.of(Files.readAllBytes(file));
     } catch (NoSuchFileException none) {
+      checkDirectory();
       return Optional.empty();
+    }
+  }
+
+  /** A missing directory is most likely a missing mount: one that this node made in its place could be read by no other. */
+  private void checkDirectory() throws IOException {
+    if (!Files.isDirectory(directory)) {
+      throw new IOException("there is no directory " + directory + " on this node: mount or create it");
     }
   }
 

@@ -21,7 +21,10 @@ public interface MediaStore {
   /** The bytes of a name; empty if there are none. */
   Optional<byte[]> get(String name) throws IOException;
 
-  /** Files in a directory, which is made if it is not there. With several machines it has to be one that all of them mount. */
+  /**
+   * Files in a directory; while that is not there, the store is down. With several machines it has to be on a volume that all of them mount,
+   * below the mount point, which would be there without the volume too.
+   */
   static MediaStore directory(Path directory) {
     return new DirectoryMediaStore(directory.toAbsolutePath());
   }

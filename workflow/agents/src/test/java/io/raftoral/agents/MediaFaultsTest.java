@@ -141,8 +141,7 @@ class MediaFaultsTest {
   }
 
   @Test
-  void aDirectoryHasEachMediumOnceUnderItsHash(@TempDir Path parent) throws IOException {
-    Path directory = parent.resolve("media");
+  void aDirectoryHasEachMediumOnceUnderItsHash(@TempDir Path directory) throws IOException {
     LargeMedia media = LargeMedia.in(MediaStore.directory(directory));
     byte[] abc = {'a', 'b', 'c'};
     assertThat(media.get(media.put(abc))).isEqualTo(abc);
@@ -158,5 +157,14 @@ class MediaFaultsTest {
   void aStoreThatRefusesIsWaitedForAndNotTakenForTheProvider() {
     refusedGets.set(2);
     assertThat(cluster.start(painter, "p", TOO_LARGE).result()).isEqualTo("1200000");
+  }
+
+  @Test
+  void aDirectoryThatIsNotMountedIsAStoreThatIsDown(@TempDir Path mountPoint) {
+    MediaStore store = MediaStore.directory(mountPoint.resolve("media"));
+    String name = "0".repeat(64);
+    assertThatThrownBy(() -> store.get(name)).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
+    assertThatThrownBy(() -> store.put(name, new byte[1])).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
+    assertThat(mountPoint).isEmptyDirectory();
   }
 }

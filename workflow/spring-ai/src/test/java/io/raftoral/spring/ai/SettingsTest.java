@@ -14,7 +14,9 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -59,10 +61,13 @@ class SettingsTest {
   }
 
   @Test
-  void mediaGoToTheApplicationsStoreOrElseToTheDirectory(@TempDir Path directory) {
+  void mediaGoToTheApplicationsStoreOrElseToTheDirectory(@TempDir Path directory) throws IOException {
+    Files.createDirectory(directory.resolve("named"));
+    Files.createDirectory(directory.resolve("own"));
     ApplicationContextRunner named = context.withPropertyValues("raftoral.ai.media.directory=" + directory.resolve("named"));
     named.withBean(MediaStore.class, () -> MediaStore.directory(directory.resolve("own"))).run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
-    assertThat(directory.toFile().list()).containsExactly("own");
+    assertThat(directory.resolve("own")).isNotEmptyDirectory();
+    assertThat(directory.resolve("named")).isEmptyDirectory();
     named.run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
     assertThat(directory.resolve("named")).isNotEmptyDirectory();
   }
