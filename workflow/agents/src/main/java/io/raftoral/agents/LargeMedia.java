@@ -2,6 +2,7 @@ package io.raftoral.agents;
 
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,6 +16,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -222,7 +224,7 @@ public final class LargeMedia {
    * A value of workflow code with references in place of all that is large. Whether there is a side effect depends on the value alone, so
    * nodes may get a store while runs are open.
    */
-  <T> T kept(T value, Places<T> places, RetryPolicy retry) {
+  <T> T kept(T value, Places<T> places, RetryPolicy retry, Duration timeout) {
     List<String> large = new ArrayList<>();
     places.change(
         value,
@@ -232,15 +234,42 @@ public final class LargeMedia {
           }
           return text;
         });
-    boolean isKept = !large.isEmpty() && Workflow.context().<Boolean>sideEffect(EFFECT, Boolean.class, attempt -> putAll(large)).withRetry(retry).call();
+    boolean isKept = !large.isEmpty() && areKept(large, retry, timeout);
     return isKept ? places.change(value, text -> isLarge(text) ? Content.of(text).reference() : text) : value;
   }
 
-  private boolean putAll(List<String> texts) {
-    if (store != null) {
-      texts.forEach(each -> put(Content.of(each)));
+  private boolean areKept(List<String> texts, RetryPolicy retry, Duration timeout) {
+    try {
+      return Workflow.context()
+          .<Boolean>sideEffect(EFFECT, Boolean.class, effect -> putAll(texts, effect.attempt() >= Math.min(PUTS, retry.maxAttempts())))
+          .withRetry(retry)
+          .withTimeout(timeout)
+          .call();
+    } catch (SideEffectFailedException failed) {
+      // No attempt has said whether they fit, and workflow code must not look at its node's limit. The next run's input is checked anyway.
+      if (failed.is(TimeoutException.class)) {
+        return false;
+      }
+      throw new MediaException(
+          "messages are too large for a journal, and the store has not taken them (" + failed.failureMessage() + "). Mend that and restart the run",
+          failed);
     }
-    return store != null;
+  }
+
+  private boolean putAll(List<String> texts, boolean mayGiveUp) {
+    if (store == null) {
+      return false;
+    }
+    try {
+      texts.forEach(each -> put(Content.of(each)));
+      return true;
+    } catch (StoreFailedException failed) {
+      if (!mayGiveUp || !fits(texts)) {
+        throw failed;
+      }
+      LOG.warn("large parts of messages stay in the run, since {} has not taken them", store, failed);
+      return false;
+    }
   }
 
   private String put(Content content) {

@@ -79,7 +79,7 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
 
   /** Messages that workflow code has, with references in place of what is large. A side effect keeps that, if there is any. */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
-    return media.kept(messages, places, retry);
+    return media.kept(messages, places, retry, timeout);
   }
 
   /**

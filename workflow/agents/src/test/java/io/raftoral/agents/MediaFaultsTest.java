@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.SimulatedRun;
+import io.raftoral.simulation.junit.VirtualCluster;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -76,8 +79,13 @@ class MediaFaultsTest {
         return text(calls.ask(List.of(), () -> answer(String.valueOf(calls.media().restored(image).length()))));
       });
 
+  /** Remembers a text of so many characters, and says how many it has then. */
+  private final WorkflowType<Integer, Integer> keeper =
+      WorkflowType.of(
+          "keeper", 1, Integer.class, Integer.class, (context, chars) -> calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(painter).reset(() -> paid.set(0)).effectsMayBlock().build();
+  final SimulatedCluster cluster = SimulatedCluster.of(3).register(painter, keeper).reset(() -> paid.set(0)).effectsMayBlock().build();
 
   private ModelAnswer answer(String text) {
     paid.incrementAndGet();
@@ -166,5 +174,39 @@ class MediaFaultsTest {
     assertThatThrownBy(() -> store.get(name)).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
     assertThatThrownBy(() -> store.put(name, new byte[1])).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
     assertThat(mountPoint).isEmptyDirectory();
+  }
+
+  @Test
+  void aMemoryKeepsWhatTheStoreDoesNotTakeIfItFits() {
+    failingPuts.set(Integer.MAX_VALUE);
+    assertThat(cluster.start(keeper, "fits", 70_000).result()).isEqualTo(70_000);
+    assertThatThrownBy(cluster.start(keeper, "large", TOO_LARGE)::result).hasMessageContainingAll(MediaException.class.getName(), "no space left");
+  }
+
+  @Test
+  void aMemoryGoesOnWithoutAStoreThatNeverAnswers() {
+    MediaStore silent =
+        new MediaStore() {
+          @Override
+          public void put(String name, byte[] bytes) throws IOException {
+            try {
+              new CountDownLatch(1).await();
+            } catch (InterruptedException overdue) {
+              throw new IOException(overdue);
+            }
+          }
+
+          @Override
+          public Optional<byte[]> get(String name) {
+            return Optional.empty();
+          }
+        };
+    ModelCalls impatient = new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(silent);
+    WorkflowType<Integer, Integer> type =
+        WorkflowType.of(
+            "keeper", 1, Integer.class, Integer.class, (context, chars) -> impatient.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+    try (VirtualCluster own = SimulatedCluster.of(1).register(type).open()) {
+      assertThat(own.start(type, "k", 70_000).result()).isEqualTo(70_000);
+    }
   }
 }

@@ -43,7 +43,12 @@ final class RecordedTools implements ToolProvider {
     if (!ModelCalls.areRecorded()) {
       throw new ServiceTool.ElsewhereException("a ToolProvider");
     }
-    Offer offer = Workflow.context().<Offer>sideEffect(EFFECT, Offer.class, attempt -> offer(request)).withRetry(durable.models().retry()).call();
+    Offer offer =
+        Workflow.context()
+            .<Offer>sideEffect(EFFECT, Offer.class, attempt -> offer(request))
+            .withRetry(durable.models().retry())
+            .withTimeout(durable.models().timeout())
+            .call();
     ToolExecutor executor = new ServiceTool(new Lookup(request), this, durable);
     ToolProviderResult.Builder tools = ToolProviderResult.builder();
     offer.tools().forEach(each -> tools.add(ServiceTool.marked(ToolSpecification.fromJson(each.specification())), executor, each.behavior()));

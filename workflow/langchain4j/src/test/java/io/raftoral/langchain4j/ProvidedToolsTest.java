@@ -15,14 +15,21 @@ import dev.langchain4j.service.Result;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolProviderRequest;
 import dev.langchain4j.service.tool.ToolProviderResult;
+import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.ToolCalls;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.simulation.junit.EffectMoment;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.SimulatedRun;
+import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +55,20 @@ class ProvidedToolsTest {
       String last = helper.answer(question).toolExecutions().getLast().result();
       Workflow.sleep(Duration.ofDays(1));
       return last;
+    }
+  }
+
+  /** Has a server that never answers. */
+  @DistributedWorkflow
+  public static class Waiter {
+    private final Helper helper;
+
+    public Waiter(DurableServices durable, ChatModel model, ToolProvider server) {
+      helper = durable.builder(Helper.class, model).toolProvider(durable.provider(server)).build();
+    }
+
+    public String run(String question) {
+      return helper.answer(question).content();
     }
   }
 
@@ -114,5 +135,21 @@ class ProvidedToolsTest {
   void theModelIsNotAskedAfterAToolThatReturnsImmediately() {
     assertThat(cluster.start(Agent::run, "a", "time").result()).isEqualTo("noon");
     assertThat(provider.requests()).hasSize(1);
+  }
+
+  @Test
+  void aListOfToolsThatNeverComesTimesOut() {
+    DurableServices impatient = new DurableServices(new ModelCalls(RetryPolicy.NONE, Duration.ofSeconds(1)), ToolCalls.AT_MOST_ONCE);
+    ToolProvider silent =
+        request -> {
+          try {
+            return new CompletableFuture<ToolProviderResult>().get();
+          } catch (InterruptedException | ExecutionException overdue) {
+            throw new IllegalStateException(overdue);
+          }
+        };
+    try (VirtualCluster own = SimulatedCluster.of(1).register(Waiter.class, impatient, new ChatModel() {}, silent).open()) {
+      assertThatThrownBy(own.start(Waiter::run, "w", "write")::result).hasMessageContaining("effect tools failed: " + TimeoutException.class.getName());
+    }
   }
 }
