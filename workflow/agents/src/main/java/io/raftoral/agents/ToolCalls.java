@@ -6,6 +6,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls tools that know nothing of workflows: as side effects, whose results are recorded. Nobody knows what they do, so they run at most
@@ -17,6 +18,8 @@ import java.util.concurrent.Callable;
 public record ToolCalls(Set<String> repeatable) {
   /** No tool may be repeated. */
   public static final ToolCalls AT_MOST_ONCE = new ToolCalls(Set.of());
+
+  private static final int MAX_CAUSES = 16;
 
   /** Copies the set. */
   public ToolCalls {
@@ -39,13 +42,43 @@ public record ToolCalls(Set<String> repeatable) {
           .<Object>sideEffect(
               "tool " + tool,
               Object.class,
-              attempt -> media.fitted("the result of tool " + tool + " of workflow " + attempt.workflowId(), call.call(), LargeMedia::inPlain))
+              attempt -> media.fitted("the result of tool " + tool + " of workflow " + attempt.workflowId(), unwrapped(call), LargeMedia::inPlain))
           .withDelivery(repeatable.contains(tool) ? Delivery.AT_LEAST_ONCE : Delivery.AT_MOST_ONCE)
           .withRecordedInput(arguments)
           .call();
     } catch (SideEffectFailedException | LimitExceededException failed) {
       MediaException.throwIfCauseOf(failed);
       throw failed;
+    }
+  }
+
+  /** Libraries wrap what a tool throws; what is for a person is recorded under its own name. */
+  private static Object unwrapped(Callable<Object> call) throws Exception {
+    try {
+      return call.call();
+    } catch (Exception failed) {
+      Throwable each = failed;
+      for (int i = 0; i < MAX_CAUSES && each != null; i++, each = each.getCause()) {
+        if (each instanceof BudgetExceededException || each instanceof MediaException) {
+          throw (RuntimeException) each;
+        }
+      }
+      throw failed;
+    }
+  }
+
+  /**
+   * Throws if a tool has failed for a budget or for media. The model is not told of these: the run fails at the tool, so that a restart calls
+   * it again.
+   */
+  public static void throwIfNotForModel(@Nullable Throwable failed) {
+    MediaException.throwIfCauseOf(failed);
+    // A @SideEffect method throws what its body has thrown.
+    if (failed instanceof BudgetExceededException exceeded) {
+      throw exceeded;
+    }
+    if (failed instanceof SideEffectFailedException effect && effect.is(BudgetExceededException.class)) {
+      throw effect;
     }
   }
 }

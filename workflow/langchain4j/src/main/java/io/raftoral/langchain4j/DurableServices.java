@@ -11,7 +11,6 @@ import dev.langchain4j.service.tool.ToolErrorHandlerResult;
 import dev.langchain4j.service.tool.ToolExecutor;
 import dev.langchain4j.service.tool.ToolProvider;
 import dev.langchain4j.service.tool.ToolService;
-import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
@@ -58,8 +57,8 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
                   if (context.rawError() instanceof ServiceTool.ElsewhereException left) {
                     throw left;
                   }
-                  MediaException.throwIfCauseOf(context.rawError());
-                  MediaException.throwIfCauseOf(error);
+                  ToolCalls.throwIfNotForModel(context.rawError());
+                  ToolCalls.throwIfNotForModel(error);
                   return switch (error) {
                     case WorkflowCancelledException cancelled -> throw cancelled;
                     case OutcomeUnknownException unknown -> throw unknown;

@@ -12,6 +12,7 @@ import dev.langchain4j.service.tool.ToolExecutor;
 import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
+import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.weave.Twin;
@@ -93,6 +94,7 @@ final class ServiceTool implements ToolExecutor {
       return read(
           durable.tools().call(request.name(), request.arguments(), durable.models().media(), () -> write(tool.executeWithContext(request, context))));
     } catch (SideEffectFailedException failed) {
+      ToolCalls.throwIfNotForModel(failed);
       throw new ToolExecutionException(LargeMedia.escaped(failed.failureMessage()));
     }
   }

@@ -13,6 +13,7 @@ import dev.langchain4j.model.openai.OpenAiStreamingChatModel;
 import dev.langchain4j.service.AiServices;
 import dev.langchain4j.service.TokenStream;
 import io.raftoral.agents.Budget;
+import io.raftoral.agents.BudgetExceededException;
 import io.raftoral.agents.Budgets;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
@@ -161,5 +162,14 @@ class CountedToolsTest {
   void outsideOfWorkflowsNothingCounts() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
     assertThat(told).isEmpty();
+  }
+
+  @Test
+  void aRestartRepeatsTheToolThatTheBudgetHasStopped() {
+    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("with 3 of 3 calls");
+    cluster.client().restart("w", cluster.client().restartPoint("w"));
+    assertThatThrownBy(cluster.client().handle("w", String.class)::result)
+        .hasMessageContaining("tool translate failed: " + BudgetExceededException.class.getName());
+    assertThat(provider.requests()).as("the first answer, and twice the two calls of the tool").hasSize(5);
   }
 }

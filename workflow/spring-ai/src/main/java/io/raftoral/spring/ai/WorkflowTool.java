@@ -1,9 +1,9 @@
 package io.raftoral.spring.ai;
 
 import io.raftoral.agents.LargeMedia;
-import io.raftoral.agents.MediaException;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.StoredText;
+import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -121,7 +121,7 @@ final class WorkflowTool implements ToolCallback {
     try {
       return forModel(tool.call(input, context));
     } catch (ToolExecutionException failed) {
-      MediaException.throwIfCauseOf(failed.getCause());
+      ToolCalls.throwIfNotForModel(failed.getCause());
       switch (failed.getCause()) {
         case Error error -> throw error;
         case WorkflowCancelledException cancelled -> throw cancelled;
@@ -145,6 +145,7 @@ final class WorkflowTool implements ToolCallback {
     try {
       return (String) durable.tools().call(name, input, durable.models().media(), () -> Objects.requireNonNullElse(tool.call(input, context), ""));
     } catch (SideEffectFailedException failed) {
+      ToolCalls.throwIfNotForModel(failed);
       // As Spring AI does with the tool itself: unchecked exceptions are for the model, and others for the caller.
       if (failed.is(ToolExecutionException.class)
           && failed.getCause() instanceof RecordedException recorded
