@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.Computing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -7,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Computes what side effects of {@link BurningNode} do, without a cluster. Arguments: for how many seconds, and those before it counts. */
 public final class BareBurning {
-  private static final int ROUNDS = 100;
+  private static final int MICROS = 1_000;
 
   private BareBurning() {}
 
@@ -21,7 +22,7 @@ public final class BareBurning {
               .start(
                   () -> {
                     while (!Thread.currentThread().isInterrupted()) {
-                      var _ = BurningNode.burn(ROUNDS);
+                      Computing.take(MICROS);
                       done.increment();
                     }
                   }));

@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.load.Computing;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.zip.CRC32C;
 
 /**
  * A node in a process of its own, whose workflows do side effects that compute or wait. Arguments: name, peers, directory, policy of
@@ -24,17 +24,14 @@ public final class BurningNode {
   private static final LongAdder EFFECTS = new LongAdder();
   private static final int COUNTED_EVERY_MS = 20;
 
-  /** What one step of computing is: some microseconds. */
-  private static final byte[] BLOCK = new byte[16 << 10];
-
   /**
    * What a workflow does.
    *
    * @param effects how many, one after the other
-   * @param rounds how much each computes
+   * @param micros for which each computes
    * @param sleepMs how long each waits
    */
-  public record Work(int effects, int rounds, long sleepMs) {}
+  public record Work(int effects, int micros, long sleepMs) {}
 
   /** Returns the name of the node that has run the last of its effects. */
   public static final WorkflowType<Work, String> TYPE =
@@ -52,8 +49,10 @@ public final class BurningNode {
                           "burn",
                           String.class,
                           effect -> {
-                            burn(work.rounds());
-                            Thread.sleep(work.sleepMs());
+                            Computing.take(work.micros());
+                            if (work.sleepMs() > 0) {
+                              Thread.sleep(work.sleepMs());
+                            }
                             EFFECTS.increment();
                             return effect.node();
                           })
@@ -71,15 +70,6 @@ public final class BurningNode {
 
   private static Path counter(Path directory, String name) {
     return directory.resolve(name + ".effects");
-  }
-
-  /** Computes for a while. */
-  public static long burn(int rounds) {
-    CRC32C sum = new CRC32C();
-    for (int i = 0; i < rounds; i++) {
-      sum.update(BLOCK);
-    }
-    return sum.getValue();
   }
 
   /** Runs until it is killed. */

@@ -58,6 +58,11 @@ public final class ProcessorShare implements AutoCloseable {
     }
   }
 
+  /** From now on it has no cap. */
+  public void uncap() throws IOException {
+    write(second ? "cpu.max" : "cpu.cfs_quota_us", second ? "max" : "-1");
+  }
+
   private void write(String file, String value) throws IOException {
     Files.writeString(group.resolve(file), value);
   }

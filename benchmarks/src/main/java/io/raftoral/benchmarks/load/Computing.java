@@ -1,0 +1,52 @@
+package io.raftoral.benchmarks.load;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+
+/**
+ * Work that takes a stated time of a processor, on Linux. A fixed number of steps would take up to twice as long while the other
+ * processor of the same core is busy, which says nothing about separate machines. Java tells no such time for virtual threads.
+ */
+@SuppressWarnings("restricted") // processes that compute so are started with native access
+public final class Computing {
+  private static final int CLOCK_THREAD_CPUTIME_ID = 3;
+
+  private static final MethodHandle CLOCK_GETTIME =
+      Linker.nativeLinker()
+          .downcallHandle(
+              Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
+              FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS));
+
+  private Computing() {}
+
+  /** Keeps a processor busy until it has given this thread so much of its time. */
+  public static void take(long micros) {
+    if (micros == 0) {
+      return;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment time = arena.allocate(ValueLayout.JAVA_LONG, 2);
+      long endNanos = nanos(time) + micros * 1_000;
+      while (nanos(time) < endNanos) {
+        Thread.onSpinWait();
+      }
+    }
+  }
+
+  private static long nanos(MemorySegment time) {
+    int result;
+    try {
+      result = (int) CLOCK_GETTIME.invokeExact(CLOCK_THREAD_CPUTIME_ID, time);
+    } catch (Throwable failed) {
+      throw new IllegalStateException("clock_gettime cannot be called", failed);
+    }
+    if (result != 0) {
+      throw new IllegalStateException("this system does not tell a thread's processor time as Linux does");
+    }
+    return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000 + time.getAtIndex(ValueLayout.JAVA_LONG, 1);
+  }
+}
