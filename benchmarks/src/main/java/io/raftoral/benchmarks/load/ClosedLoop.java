@@ -28,6 +28,9 @@ public final class ClosedLoop {
   /** Without any completion for so long, something is broken. */
   private static final long STUCK_SECONDS = 30;
 
+  /** How often steps are looked for while no operation may begin. */
+  private static final long LOOK_MS = 5;
+
   private final Target target;
   private final int outstanding;
   private final Semaphore slots;
@@ -42,6 +45,7 @@ public final class ClosedLoop {
   private boolean leaving;
   private volatile boolean recording;
   private long next;
+  private long stepsSeen;
 
   /** Begins operations; calls {@link #completed} or {@link #refused} for each, on any thread, also at once. */
   @FunctionalInterface
@@ -57,7 +61,7 @@ public final class ClosedLoop {
    * @param steps that were counted within it, see {@link #counting}
    * @param refused that were refused, and begun again
    * @param latencies of those that ended within it, in nanoseconds
-   * @param longestPauseNanos without the end of any operation
+   * @param longestPauseNanos without a step, or the end of any operation
    * @param stalls such times of more than 50 ms
    * @param usage of the process
    */
@@ -136,7 +140,7 @@ public final class ClosedLoop {
     long lastProgress = start;
     long lastCompleted = -1;
     while (true) {
-      boolean free = slots.tryAcquire(100, TimeUnit.MILLISECONDS);
+      boolean free = slots.tryAcquire(LOOK_MS, TimeUnit.MILLISECONDS);
       long now = System.nanoTime();
       if (free && intervalNanos > 0) {
         now = awaitDue(due, now);
@@ -146,6 +150,7 @@ public final class ClosedLoop {
         pauses.begin(System.nanoTime());
         recording = true;
       }
+      lookForSteps(now);
       if (now >= endAt || failure.get() != null) {
         if (free) {
           slots.release();
@@ -173,6 +178,15 @@ public final class ClosedLoop {
       awaitRest();
     }
     return outcome;
+  }
+
+  /** Long operations that began together end together: the time in between is no pause if they make steps. */
+  private void lookForSteps(long now) {
+    long made = steps.getAsLong();
+    if (recording && made != stepsSeen) {
+      pauses.ended(now);
+    }
+    stepsSeen = made;
   }
 
   /** What had been done at some moment. */

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Times during which nothing at all has ended. Percentiles hide them: a stall of a second under 256 outstanding operations
+ * Times during which nothing at all has ended, not even a step. Percentiles hide them: a stall of a second under 256 outstanding operations
  * is 256 slow ones among millions.
  */
 final class Pauses {
@@ -22,7 +22,7 @@ final class Pauses {
     last.set(now);
   }
 
-  /** An operation has ended. */
+  /** An operation or a step has ended. */
   void ended(long now) {
     long pause = now - last.getAndSet(now);
     if (pause > 0) {

@@ -37,6 +37,14 @@ class ClosedLoopTest {
   }
 
   @Test
+  void pausesAreBetweenStepsThoughNoOperationEnds() throws InterruptedException {
+    AtomicLong steps = new AtomicLong();
+    ClosedLoop.Outcome outcome = new ClosedLoop(1, (number, loop) -> {}).counting(steps::incrementAndGet).leaving().run(0, 0.05);
+    assertThat(outcome.operations()).isZero();
+    assertThat(outcome.longestPauseNanos()).isPositive();
+  }
+
+  @Test
   void aPacedLoopBeginsNoMoreThanItsRate() throws InterruptedException {
     ClosedLoop.Outcome outcome = new ClosedLoop(8, (number, loop) -> loop.completed(number)).pace(200).run(0, 0.5);
     assertThat(outcome.operations()).isLessThanOrEqualTo(101);
