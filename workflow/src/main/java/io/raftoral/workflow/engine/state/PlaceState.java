@@ -147,9 +147,8 @@ final class PlaceState {
       return;
     }
     long ticket = queue.nextTicket();
-    byte[] key = key(ref);
     writer.putNew(
-        key,
+        key(ref),
         WorkflowProto.AskedPlace.newBuilder()
             .setEntry(QueueCodec.encode(a.entry()))
             .setTicket(ticket)
@@ -158,7 +157,6 @@ final class PlaceState {
             .setSinceMs(writer.clockMs())
             .build()
             .toByteArray());
-    writer.keep(key);
     seen(a.holder(), 1, silenceMs(queue));
     lines.add(queue, a.entry(), ticket, ref);
     queue.waitingEffects++;
@@ -210,10 +208,8 @@ final class PlaceState {
     byte[] key = key(next.ref());
     WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), writer.present(key));
     writer.put(key, asked.toBuilder().setGiven(true).build().toByteArray());
-    writer.keep(key);
-    byte[] held = queue.keys.place(next.ref());
     writer.putNew(
-        held,
+        queue.keys.place(next.ref()),
         WorkflowProto.QueuePlace.newBuilder()
             .setRun(asked.getRun())
             .setKey(next.key())
@@ -221,7 +217,6 @@ final class PlaceState {
             .setEffect(asked.getEffect())
             .build()
             .toByteArray());
-    writer.keep(held);
     wake(asked);
     writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true));
   }

@@ -15,6 +15,8 @@ import java.nio.charset.StandardCharsets;
  * 5 run:8, or node:8 life:8 number:8         QueuePlace, of a run or a side effect
  * 6 deduplication key                        run:8: who waits under it
  * </pre>
+ *
+ * <p>Tickets, places and the lines without a key are on {@link Page}s. Of a key's line there would seldom be two records on one.
  */
 final class QueueKeys {
   private static final byte TICKET = 1;
@@ -28,6 +30,11 @@ final class QueueKeys {
 
   QueueKeys(byte[] prefix) {
     this.prefix = prefix;
+  }
+
+  /** Whether a key of a queue, whose prefix ends at {@code part}, is of a record on a page. */
+  static boolean isPaged(byte[] key, int part) {
+    return key[part] == TICKET || key[part] == PLACE || key[part] == LINE && key[part + 1] == 0 && key[part + 2] == 0;
   }
 
   byte[] ticket(long ticket) {
@@ -80,7 +87,7 @@ final class QueueKeys {
   }
 
   Range places() {
-    return new Range(part(PLACE, 0).array(), part(DUPLICATE, 0).array());
+    return new Range(place(0), part(DUPLICATE, 0).array());
   }
 
   byte[] duplicate(String key) {

@@ -41,9 +41,7 @@ final class QueueLines {
 
   /** Somebody waits from now on. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
-    byte[] waits = queue.keys.ticket(ticket);
-    writer.putNew(waits, ref);
-    writer.keep(waits);
+    writer.putNew(queue.keys.ticket(ticket), ref);
     writer.putNew(queue.keys.line(entry.key(), entry.priority(), ticket), ref);
     LiveKey key = key(queue, entry.key());
     LiveKey.Line line = key.line(entry.priority());

@@ -355,9 +355,7 @@ final class QueueState {
       throw new IllegalStateException(run.info + " waits in queue " + queue.name + " and was not started into it");
     }
     forgetDuplicate(queue, place);
-    byte[] held = queue.keys.place(run.info.run());
-    writer.putNew(held, place(run.info, next.key(), writer.clockMs()));
-    writer.keep(held);
+    writer.putNew(queue.keys.place(run.info.run()), place(run.info, next.key(), writer.clockMs()));
     writer.begins(run, writer.deadlineMs(place.timeoutMs(), 0));
   }
 

@@ -62,11 +62,19 @@ public sealed class StateReader permits StateWriter {
   }
 
   byte @Nullable [] get(byte[] key) {
-    return store.get(key);
+    if (!KeyLayout.isPaged(key)) {
+      return store.get(key);
+    }
+    byte[] page = Page.keyOf(key);
+    return new Page(page, store.get(page)).get(key);
   }
 
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
-    store.scan(range.from(), range.to(), visitor);
+    if (KeyLayout.isPaged(range.from())) {
+      store.scan(Page.keyOf(range.from()), range.to(), (key, stored) -> new Page(key, stored).visit(range, visitor));
+    } else {
+      store.scan(range.from(), range.to(), visitor);
+    }
   }
 
   final void each(KeyLayout.Range range, BiConsumer<byte[], byte[]> visitor) {

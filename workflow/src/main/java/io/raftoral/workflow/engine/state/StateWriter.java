@@ -42,6 +42,9 @@ final class StateWriter extends StateReader {
   /** What the batch has put and deleted. Written at its end, once for each key: some change with each of many commands. */
   private final WrittenKeys written = new WrittenKeys();
 
+  /** The same for records that share keys of the store. */
+  private final OpenPages pages;
+
   /** Ranges that the batch has deleted: their ends by their beginnings. They do not overlap, and stay empty. */
   private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -82,6 +85,7 @@ final class StateWriter extends StateReader {
     super(keys, store, ids);
     this.ids = ids;
     batch = store.newBatch();
+    pages = new OpenPages(store);
   }
 
   /** Reads everything again that is kept in memory. */
@@ -90,6 +94,7 @@ final class StateWriter extends StateReader {
     meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
     owners = owners();
     written.forget();
+    pages.forget();
     cached.clear();
     cachedBytes = 0;
   }
@@ -98,6 +103,9 @@ final class StateWriter extends StateReader {
 
   @Override
   byte @Nullable [] get(byte[] key) {
+    if (KeyLayout.isPaged(key)) {
+      return pages.get(key);
+    }
     Written last = written.getOrKept(key);
     return last != null ? last.value() : isDeleted(key) ? null : super.get(key);
   }
@@ -110,6 +118,10 @@ final class StateWriter extends StateReader {
   /** What the batch has put comes last. The visitor may not write. */
   @Override
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
+    if (KeyLayout.isPaged(range.from())) {
+      pages.scan(range, visitor);
+      return;
+    }
     boolean[] more = {true};
     super.scan(
         range,
@@ -123,7 +135,11 @@ final class StateWriter extends StateReader {
   }
 
   void put(byte[] key, byte[] value) {
-    written.put(key, new Written(value, false));
+    if (KeyLayout.isPaged(key)) {
+      pages.set(key, value);
+    } else {
+      written.put(key, new Written(value, false));
+    }
   }
 
   /**
@@ -131,18 +147,21 @@ final class StateWriter extends StateReader {
    * queue that is made anew has the keys of the one before.
    */
   void putNew(byte[] key, byte[] value) {
-    Written before = written.put(key, new Written(value, true));
-    if (before != null) {
-      written.put(key, new Written(value, false));
+    if (KeyLayout.isPaged(key) || written.put(key, new Written(value, true)) != null) {
+      put(key, value);
     }
   }
 
-  /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges. */
+  /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges, or of pages. */
   void keep(byte[] key) {
     written.keep(key);
   }
 
   void delete(byte[] key) {
+    if (KeyLayout.isPaged(key)) {
+      pages.set(key, null);
+      return;
+    }
     Written last = written.get(key);
     if (last != null && last.isNew()) {
       written.remove(key);
@@ -174,6 +193,7 @@ final class StateWriter extends StateReader {
             batch.put(key, value);
           }
         });
+    pages.write(batch);
     Map<Long, Long> revisions = new LinkedHashMap<>();
     for (OpenRun run : changed.values()) {
       run.write(keys, batch);

@@ -36,7 +36,7 @@ final class WrittenKeys {
   record Written(byte @Nullable [] value, boolean isNew) {}
 
   /** Bytes that are compared by what they are. */
-  private static final class Key {
+  static final class Key {
     private final byte[] bytes;
     private final int hash;
 

@@ -1,0 +1,109 @@
+package io.raftoral.workflow.engine.state;
+
+import io.raftoral.workflow.engine.state.KeyLayout.Range;
+import io.raftoral.storage.StateStore;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Page}s that the applier has used lately. Each that a batch changes is written once, at its end. Confined to the apply thread. */
+final class OpenPages {
+  /** How many stay in memory between batches. */
+  static final int MAX_KEPT = 1_024;
+
+  private final StateStore store;
+
+  /** The eldest first. */
+  private final LinkedHashMap<WrittenKeys.Key, Open> open = new LinkedHashMap<>();
+
+  private final List<Open> changed = new ArrayList<>();
+
+  private static final class Open {
+    private final Page page;
+    private boolean isStored;
+    private boolean isChanged;
+
+    Open(byte[] key, byte @Nullable [] stored) {
+      page = new Page(key, stored);
+      isStored = stored != null;
+    }
+  }
+
+  OpenPages(StateStore store) {
+    this.store = store;
+  }
+
+  private Open open(byte[] recordKey) {
+    byte[] key = Page.keyOf(recordKey);
+    return open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, store.get(key)));
+  }
+
+  byte @Nullable [] get(byte[] recordKey) {
+    return open(recordKey).page.get(recordKey);
+  }
+
+  /** Puts a record, or deletes it with null. */
+  void set(byte[] recordKey, byte @Nullable [] record) {
+    Open one = open(recordKey);
+    one.page.set(recordKey, record);
+    if (!one.isChanged) {
+      one.isChanged = true;
+      changed.add(one);
+    }
+  }
+
+  /** Shows the records of a range as they are now, in the order of their pages. */
+  void scan(Range range, StateStore.Visitor visitor) {
+    byte[] from = Page.keyOf(range.from());
+    Deque<Page> newer =
+        new ArrayDeque<>(
+            changed.stream()
+                .map(each -> each.page)
+                .filter(page -> Arrays.compareUnsigned(page.key(), from) >= 0 && Arrays.compareUnsigned(page.key(), range.to()) < 0)
+                .sorted(Comparator.comparing(Page::key, Arrays::compareUnsigned))
+                .toList());
+    boolean[] more = {true};
+    store.scan(
+        from,
+        range.to(),
+        (key, stored) -> {
+          while (more[0] && !newer.isEmpty() && Arrays.compareUnsigned(newer.getFirst().key(), key) < 0) {
+            more[0] = newer.removeFirst().visit(range, visitor);
+          }
+          boolean isOutdated = !newer.isEmpty() && Arrays.equals(newer.getFirst().key(), key);
+          more[0] = more[0] && (isOutdated ? newer.removeFirst() : new Page(key, stored)).visit(range, visitor);
+          return more[0];
+        });
+    while (more[0] && !newer.isEmpty()) {
+      more[0] = newer.removeFirst().visit(range, visitor);
+    }
+  }
+
+  /** Adds what has changed to the batch, which is written next. */
+  void write(StateStore.Batch batch) {
+    for (Open each : changed) {
+      byte[] bytes = each.page.encode();
+      if (bytes != null) {
+        batch.put(each.page.key(), bytes);
+      } else if (each.isStored) {
+        batch.delete(each.page.key());
+      }
+      each.isStored = bytes != null;
+      each.isChanged = false;
+    }
+    changed.clear();
+    while (open.size() > MAX_KEPT) {
+      open.pollFirstEntry();
+    }
+  }
+
+  /** The store has another state. */
+  void forget() {
+    open.clear();
+  }
+}
