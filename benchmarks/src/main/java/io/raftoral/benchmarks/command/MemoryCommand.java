@@ -73,8 +73,8 @@ final class MemoryCommand implements Callable<Integer> {
       sleeping(table, each);
     }
     common.print("");
-    common.print("hot and disk: for one workflow on one node. at rest: what all of them leave on the heap, which is caches of at most"
-        + " 48 MiB. A cold start ends when a node is active again.");
+    common.print("hot and disk: for one workflow on one node. at rest: what all of them leave on the heap, which is caches of some"
+        + " 70 MiB at most. A cold start ends when a node is active again.");
     common.print("");
     checkpoints();
     return 0;
