@@ -29,7 +29,7 @@ import java.util.zip.CRC32C;
  * group:8 0xFFFF 'C' schedule's id                             Schedule
  * group:8 0xFFFF 'D' due:8 schedule's id                       nothing: the schedule is due then
  * group:8 0xFFFF 'H' node:8 life:8                             PlaceHolder: a process that has asked for places of queues
- * group:8 0xFFFF 'J' node:8 life:8 number:8                    AskedPlace, on {@link Page}s
+ * group:8 0xFFFF 'J' node:8 life:8 number:8                    AskedPlace, on {@link RecordPage}s
  * group:8 0xFFFF 'M'                                           Meta
  * group:8 0xFFFF 'N' node:8                                    Announce: what the node can run
  * group:8 0xFFFF 'P'                                           Roster
@@ -174,7 +174,7 @@ public final class KeyLayout {
         .array();
   }
 
-  /** Whether a key, or the range that begins with it, is of records that are kept on {@link Page}s. */
+  /** Whether a key, or the range that begins with it, is of records that are kept on {@link RecordPage}s. */
   static boolean isPaged(byte[] key) {
     int kind = SLOT_PREFIX_BYTES;
     if (key.length <= kind + 1 || key[Long.BYTES] != (byte) (GROUP_SLOT >> Byte.SIZE)) {

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link Page}s that the applier has used lately. Each that a batch changes is written once, at its end. Confined to the apply thread. */
+/** The {@link RecordPage}s that the applier has used lately. Each that a batch changes is written once, at its end. Confined to the apply thread. */
 final class OpenPages {
   /** How many stay in memory between batches. */
   static final int MAX_KEPT = 1_024;
@@ -24,12 +24,12 @@ final class OpenPages {
   private final List<Open> changed = new ArrayList<>();
 
   private static final class Open {
-    private final Page page;
+    private final RecordPage page;
     private boolean isStored;
     private boolean isChanged;
 
     Open(byte[] key, byte @Nullable [] stored) {
-      page = new Page(key, stored);
+      page = new RecordPage(key, stored);
       isStored = stored != null;
     }
   }
@@ -39,7 +39,7 @@ final class OpenPages {
   }
 
   private Open open(byte[] recordKey) {
-    byte[] key = Page.keyOf(recordKey);
+    byte[] key = RecordPage.keyOf(recordKey);
     return open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, store.get(key)));
   }
 
@@ -59,13 +59,13 @@ final class OpenPages {
 
   /** Shows the records of a range as they are now, in the order of their pages. */
   void scan(Range range, StateStore.Visitor visitor) {
-    byte[] from = Page.keyOf(range.from());
-    Deque<Page> newer =
+    byte[] from = RecordPage.keyOf(range.from());
+    Deque<RecordPage> newer =
         new ArrayDeque<>(
             changed.stream()
                 .map(each -> each.page)
                 .filter(page -> Arrays.compareUnsigned(page.key(), from) >= 0 && Arrays.compareUnsigned(page.key(), range.to()) < 0)
-                .sorted(Comparator.comparing(Page::key, Arrays::compareUnsigned))
+                .sorted(Comparator.comparing(RecordPage::key, Arrays::compareUnsigned))
                 .toList());
     boolean[] more = {true};
     store.scan(
@@ -76,7 +76,7 @@ final class OpenPages {
             more[0] = newer.removeFirst().visit(range, visitor);
           }
           boolean isOutdated = !newer.isEmpty() && Arrays.equals(newer.getFirst().key(), key);
-          more[0] = more[0] && (isOutdated ? newer.removeFirst() : new Page(key, stored)).visit(range, visitor);
+          more[0] = more[0] && (isOutdated ? newer.removeFirst() : new RecordPage(key, stored)).visit(range, visitor);
           return more[0];
         });
     while (more[0] && !newer.isEmpty()) {

@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
  * 6 deduplication key                        run:8: who waits under it
  * </pre>
  *
- * <p>Tickets, places and the lines without a key are on {@link Page}s. Of a key's line there would seldom be two records on one.
+ * <p>Tickets, places and the lines without a key are on {@link RecordPage}s. Of a key's line there would seldom be two records on one.
  */
 final class QueueKeys {
   private static final byte TICKET = 1;

@@ -65,13 +65,13 @@ public sealed class StateReader permits StateWriter {
     if (!KeyLayout.isPaged(key)) {
       return store.get(key);
     }
-    byte[] page = Page.keyOf(key);
-    return new Page(page, store.get(page)).get(key);
+    byte[] page = RecordPage.keyOf(key);
+    return new RecordPage(page, store.get(page)).get(key);
   }
 
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
-      store.scan(Page.keyOf(range.from()), range.to(), (key, stored) -> new Page(key, stored).visit(range, visitor));
+      store.scan(RecordPage.keyOf(range.from()), range.to(), (key, stored) -> new RecordPage(key, stored).visit(range, visitor));
     } else {
       store.scan(range.from(), range.to(), visitor);
     }

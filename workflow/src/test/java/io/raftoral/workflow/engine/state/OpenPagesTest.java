@@ -71,12 +71,12 @@ class OpenPagesTest {
 
   @Test
   void pagesThatHaveLeftMemoryAreReadAgainAndEmptyOnesLeaveNothingBehind() {
-    int count = 2 * OpenPages.MAX_KEPT * Page.SIZE;
+    int count = 2 * OpenPages.MAX_KEPT * RecordPage.SIZE;
     for (int i = 0; i < count; i++) {
       pages.set(queue.ticket(i), new byte[] {(byte) i});
     }
     write();
-    assertThat(storedPages()).isEqualTo(count / Page.SIZE);
+    assertThat(storedPages()).isEqualTo(count / RecordPage.SIZE);
     for (int i = 0; i < count; i++) {
       assertThat(pages.get(queue.ticket(i))).containsExactly((byte) i);
       pages.set(queue.ticket(i), null);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Stored: two bytes with a bit for each record that is there, then each of these as length:4 and bytes. An empty page is not stored.
  */
-final class Page {
+final class RecordPage {
   /** How many records one has at most. */
   static final int SIZE = 16;
 
@@ -20,7 +20,7 @@ final class Page {
   private final byte[] @Nullable [] records = new byte[SIZE][];
 
   /** The page with this key, from what the store has there. */
-  Page(byte[] key, byte @Nullable [] stored) {
+  RecordPage(byte[] key, byte @Nullable [] stored) {
     this.key = key;
     if (stored != null) {
       ByteBuffer in = ByteBuffer.wrap(stored);
