@@ -2,18 +2,18 @@ import { createContext, type JSX, type ComponentChildren } from 'preact';
 import { useContext, useEffect } from 'preact/hooks';
 import { get } from './api/client';
 import { useTopic } from './api/live';
-import { useLoad } from './api/load';
+import { type Loaded, useLoad } from './api/load';
 import type { Cluster, Run, Schedule, Session, TypeList, WorkflowType } from './api/types';
 
 const Known = createContext<Session | null>(null);
-const Types = createContext<{ types: WorkflowType[]; reload: () => void }>({ types: [], reload: () => undefined });
+const Types = createContext<Loaded<TypeList>>({ data: null, problem: null, reload: () => undefined });
 
 /** Who the reader is, and what can be sent to whom: known to the whole page. */
 export function SessionProvider({ session, children }: { session: Session; children: ComponentChildren }): JSX.Element {
   const types = useLoad('types', signal => get<TypeList>(['types'], {}, signal));
   return (
     <Known.Provider value={session}>
-      <Types.Provider value={{ types: types.data?.types ?? [], reload: types.reload }}>{children}</Types.Provider>
+      <Types.Provider value={types}>{children}</Types.Provider>
     </Known.Provider>
   );
 }
@@ -57,7 +57,13 @@ function useNamed(): boolean {
 }
 
 export function useTypes(): WorkflowType[] {
-  return useContext(Types).types;
+  return useContext(Types).data?.types ?? [];
+}
+
+/** Holds back a form whose fields begin with what the types say, until the console has answered for them. */
+export function AfterTypes({ children }: { children: JSX.Element }): JSX.Element | null {
+  const { data, problem } = useContext(Types);
+  return data === null && problem === null ? null : children;
 }
 
 const TYPES_AGAIN_MS = 5_000;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import axe, { type AxeResults } from 'axe-core';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { launch, NO_BROWSER, openTab, type Tab } from './browser';
 import { WAITS } from './double/answers';
 import { HOSTILE } from './double/hostile';
@@ -310,6 +310,24 @@ task(
 );
 
 task(
+  'A form that is opened before the types are known has their fields all the same',
+  async page => {
+    const forms: [hash: string, button: string, field: string][] = [
+      ['#/run/order-42', 'Signal…', 'approved: choose yes or no'],
+      ['#/runs', 'Start a run…', 'Give it an id'],
+    ];
+    for (const [hash, button, field] of forms) {
+      await page.goto('about:blank');
+      const asked = new Promise<Route>(held => void page.route('**/api/v1/types', held, { times: 1 }));
+      await page.goto(double.url + hash);
+      await page.getByRole('button', { name: button }).click();
+      await (await asked).continue();
+      await sees(page, field);
+    }
+  },
+);
+
+task(
   'What happens elsewhere appears without a reload',
   async page => {
     await sees(page, 'Running');
@@ -340,7 +358,7 @@ task(
   async page => {
     await page.getByRole('button', { name: 'Restart…' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('effect charge').waitFor();
+    await dialog.locator('.plan').getByText('effect charge').waitFor();
     assert.equal(await dialog.getByRole('radio', { checked: true }).locator('..').textContent(), '4sleepkept');
     await dialog.getByRole('radio').first().check();
     await dialog.getByText('effect reserve').waitFor();

@@ -5,7 +5,7 @@ import type { Batch, BatchStart } from '../api/types';
 import { type Filter, narrows, toBatchFilter } from '../model/filter';
 import { count, counted } from '../model/text';
 import { address, go } from '../router';
-import { useTypes } from '../session';
+import { AfterTypes, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { type Edited, editedBegin, ValueEditor } from '../ui/value-editor';
 import { NameField, onlyName, schemaOf } from './run-actions';
@@ -48,7 +48,11 @@ export function BatchBar({ chosen, filter, total, onClear }: Props): JSX.Element
       <button type="button" class="quiet" onClick={onClear}>
         Choose none
       </button>
-      {action !== null && <BatchDialog action={action} chosen={chosen} filter={filter} onClose={() => setAction(null)} />}
+      {action !== null && (
+        <AfterTypes>
+          <BatchDialog action={action} chosen={chosen} filter={filter} onClose={() => setAction(null)} />
+        </AfterTypes>
+      )}
     </div>
   );
 }

@@ -51,7 +51,6 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
     get<Timeline>(['runs', run.workflow, 'timeline'], { run: run.run, limit: 5_000 }, signal),
   );
   const list = useRef<HTMLDivElement>(null);
-  const steps = timeline.data === null ? [] : stepsOf(timeline.data);
   const kept = chosen ?? plan?.position ?? null;
   useEffect(() => {
     list.current?.querySelector('input:checked')?.scrollIntoView({ block: 'center' });
@@ -83,9 +82,8 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
         <div class="places" ref={list} role="radiogroup" aria-label="The last step to keep">
           {timeline.data === null && <Loading />}
           <Place position={0} label="the beginning" failed={false} kept={kept} onChoose={setKept} />
-          {places(steps, kept).map(place => (
-            <Place key={place.position} {...place} kept={kept} onChoose={setKept} />
-          ))}
+          {timeline.data !== null &&
+            places(stepsOf(timeline.data), kept).map(place => <Place key={place.position} {...place} kept={kept} onChoose={setKept} />)}
         </div>
         <div class="plan" aria-live="polite">
           <label class="field">

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { Run } from '../api/types';
-import { useMayAct } from '../session';
+import { AfterTypes, useMayAct } from '../session';
 import { RestartDialog } from './restart';
 import { EndDialog, type Message, MessageDialog } from './run-actions';
 
@@ -18,7 +18,11 @@ export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void
     case 'terminate':
       return <EndDialog run={run} how={open.kind} onClose={onClose} />;
     default:
-      return <MessageDialog run={run} message={open.kind} onClose={onClose} />;
+      return (
+        <AfterTypes>
+          <MessageDialog run={run} message={open.kind} onClose={onClose} />
+        </AfterTypes>
+      );
   }
 }
 

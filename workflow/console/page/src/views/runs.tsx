@@ -5,7 +5,7 @@ import type { Run } from '../api/types';
 import { conditionOf, type Filter, filterOf, narrows, queryOf, toParameters } from '../model/filter';
 import { briefError, count, counted } from '../model/text';
 import { address, go, present, type Route } from '../router';
-import { useMayAct } from '../session';
+import { AfterTypes, useMayAct } from '../session';
 import { Command } from '../ui/copy';
 import { Download } from '../ui/download';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
@@ -89,7 +89,11 @@ export function Runs({ route }: { route: Route }): JSX.Element {
         </p>
       )}
       <Command text={list.command} />
-      {starting && <StartDialog onClose={() => setStarting(false)} />}
+      {starting && (
+        <AfterTypes>
+          <StartDialog onClose={() => setStarting(false)} />
+        </AfterTypes>
+      )}
       {opened !== null && (
         <RunDialog
           open={opened}

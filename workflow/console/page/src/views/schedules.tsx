@@ -7,7 +7,7 @@ import type { RunPage, Schedule, ScheduleList, ValueText } from '../api/types';
 import { count } from '../model/text';
 import { duration } from '../model/time';
 import { address, type Route } from '../router';
-import { useMayAct } from '../session';
+import { AfterTypes, useMayAct } from '../session';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
@@ -92,12 +92,14 @@ export function Schedules(): JSX.Element {
       )}
       <NextHour schedules={list.data?.schedules ?? []} />
       {creating && (
-        <ScheduleDialog
-          onClose={() => {
-            setCreating(false);
-            list.reload();
-          }}
-        />
+        <AfterTypes>
+          <ScheduleDialog
+            onClose={() => {
+              setCreating(false);
+              list.reload();
+            }}
+          />
+        </AfterTypes>
       )}
     </main>
   );
@@ -241,13 +243,15 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
         </section>
       </div>
       {changed !== null && (
-        <ScheduleDialog
-          schedule={changed as Schedule & { input?: ValueText }}
-          onClose={() => {
-            setChanged(null);
-            loaded.reload();
-          }}
-        />
+        <AfterTypes>
+          <ScheduleDialog
+            schedule={changed as Schedule & { input?: ValueText }}
+            onClose={() => {
+              setChanged(null);
+              loaded.reload();
+            }}
+          />
+        </AfterTypes>
       )}
       {open !== null && (
         <ChangeDialog

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { answer, Cluster, Refusal } from './answers';
 import * as data from './data';
 
@@ -17,7 +18,7 @@ export interface Double {
   token: string;
   /** Whether it keeps no more pages up to date. */
   full: boolean;
-  /** Ends connections and refuses new ones until `restart`, as a node that was killed. */
+  /** Answers what was asked, then ends connections and refuses new ones until `restart`, as a node that was killed. */
   kill: () => Promise<void>;
   restart: () => Promise<void>;
   close: () => Promise<void>;
@@ -35,11 +36,26 @@ const TYPES: Record<string, string> = {
   '.svg': 'image/svg+xml',
 };
 
+/**
+ * With LATE=SEED every answer waits for a time that the seed draws, so that answers overtake each other as on a busy machine. A test that
+ * fails then has looked before the page was ready, or the page has lost what was done meanwhile.
+ */
+function lateness(seed = Number(process.env['LATE'] ?? 0)): () => Promise<void> {
+  let drawn = seed;
+  return async () => {
+    if (seed !== 0) {
+      drawn = (drawn * 48_271) % 2_147_483_647;
+      await new Promise(later => setTimeout(later, [0, 0, 40, 250][(drawn >> 8) % 4]));
+    }
+  };
+}
+
 /** Serves the built page of a folder, and the interface below it. */
 export async function startDouble(page: string, port = 0): Promise<Double> {
   const cluster = new Cluster();
   const changes: string[] = [];
   const demands = { token: '', full: false };
+  const late = lateness();
   const ticks = setInterval(() => {
     cluster.send('activity', cluster.activity(1, 1));
     cluster.send('cluster', data.cluster());
@@ -70,19 +86,20 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
       response.on('close', () => cluster.streams.delete(response));
       cluster.send('cluster', data.cluster());
       cluster.send('statistics', cluster.statistics());
+      cluster.batches.forEach(({ batch }) => cluster.send('batch', batch));
       url.searchParams.getAll('run').forEach(id => {
         const run = cluster.runs.find(one => one.workflow === id);
         return run !== undefined && cluster.send('run', { run, doing: cluster.doing(run) });
       });
       return;
     }
-    const parts: Buffer[] = [];
-    for await (const part of request) {
-      parts.push(part as Buffer);
+    const body = await text(request).catch(() => null);
+    if (body === null) {
+      // The page has gone on to another view.
+      return;
     }
     const method = request.method ?? 'GET';
     const dryRun = url.searchParams.get('dryRun') === 'true';
-    const body = Buffer.concat(parts).toString();
     if (method !== 'GET' && !dryRun) {
       changes.push(method + ' /' + path.join('/') + ' ' + body);
     }
@@ -113,6 +130,13 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
     }
   };
 
+  const underWay = new Set<Promise<void>>();
+  const answerLate = (request: IncomingMessage, response: ServerResponse, url: URL): Promise<unknown> => {
+    const answered = late().then(() => api(request, response, url));
+    underWay.add(answered);
+    return answered.then(() => underWay.delete(answered));
+  };
+
   const file = async (response: ServerResponse, path: string): Promise<void> => {
     const name = path === '/' ? 'index.html' : path.slice(1);
     try {
@@ -128,7 +152,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
   const listen = async (at: number): Promise<Server> => {
     const server = createServer((request, response) => {
       const url = new URL(request.url ?? '/', 'http://double');
-      void (url.pathname.startsWith('/api/v1/') ? api(request, response, url) : file(response, url.pathname));
+      void (url.pathname.startsWith('/api/v1/') ? answerLate(request, response, url) : file(response, url.pathname));
     });
     await new Promise<void>(ready => server.listen(at, '127.0.0.1', ready));
     return server;
@@ -136,6 +160,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
   let server = await listen(port);
   const kept = (server.address() as AddressInfo).port;
   const kill = async (): Promise<void> => {
+    await Promise.all(underWay);
     server.closeAllConnections();
     await new Promise(closed => server.close(closed));
   };
