@@ -342,7 +342,8 @@ public final class RandomWorkflows implements EngineSetup {
             new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, 10_000L), nodeRandom.pick(1L, 400L, 60_000L)))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
         .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP)
-        .withShadowLagMs(nodeRandom.pick(0, 50, 1_000));
+        .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
+        .withBusyEffects(world.random("busy." + lives).pick(1, 1, 1, 1_000));
   }
 
   private EngineConfig.Sharing sharing(int node) {

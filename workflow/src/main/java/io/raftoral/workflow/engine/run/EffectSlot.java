@@ -251,7 +251,7 @@ final class EffectSlot {
     if (effect.place != null && cutShort && effect.span != null) {
       effect.place.giveBackLater(effect.span.sinceMs());
     } else if (effect.place != null) {
-      effect.place.giveBack();
+      effect.place.passOn();
     }
   }
 

@@ -27,6 +27,7 @@ import java.util.Set;
  * @param sharing this process's part in acting for workflows
  * @param shadowLagMs how long a shadow's thread may wait before it reads what is new in its journal; 0 wakes it for each outcome
  * @param envelopes in which values are stored
+ * @param busyEffects so many side effects that want a place of one queue in a tenth of a second pass places on to one another
  */
 public record EngineConfig(
     String cluster,
@@ -42,12 +43,15 @@ public record EngineConfig(
     List<WorkflowInterceptor> interceptors,
     Sharing sharing,
     int shadowLagMs,
-    Envelopes envelopes) {
+    Envelopes envelopes,
+    int busyEffects) {
   /** Keeps runs that are over for ever. */
   public static final long KEEP = -1;
 
   /** When a thread counts as stuck, unless said otherwise. */
   private static final long STUCK_AFTER_MS = 10_000;
+
+  private static final int BUSY_EFFECTS = 20;
 
   /**
    * When a run that waits gives its threads up.
@@ -82,62 +86,79 @@ public record EngineConfig(
 
   /** The usual settings. */
   public static EngineConfig of(String cluster, String node, long group) {
-    return new EngineConfig(cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, KEEP, Format.NEWEST, List.of(), Sharing.LEADER, 0, Envelopes.NONE);
+    return new EngineConfig(
+        cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, KEEP, Format.NEWEST,
+        List.of(), Sharing.LEADER, 0, Envelopes.NONE, BUSY_EFFECTS);
   }
 
   /** The same with other limits. */
   public EngineConfig withLimits(RunLimits changed) {
-    return new EngineConfig(cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another margin. */
   public EngineConfig withLeaseMarginMs(long changed) {
-    return new EngineConfig(cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another distance between flushes. */
   public EngineConfig withFlushBytes(long changed) {
-    return new EngineConfig(cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with other rules for runs that wait. */
   public EngineConfig withSleep(Sleep changed) {
-    return new EngineConfig(cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another time after which a thread is reported as stuck. */
   public EngineConfig withStuckAfterMs(long changed) {
-    return new EngineConfig(cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another time for which runs that are over are kept; {@link #KEEP} for ever. */
   public EngineConfig withRetentionMs(long changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, changed, format, interceptors, sharing, shadowLagMs, envelopes);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, changed, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same, but announcing an older format, as an older release does. */
   public EngineConfig withFormat(int changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, changed, interceptors, sharing, shadowLagMs, envelopes);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, changed,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with other interceptors. */
   public EngineConfig withInterceptors(List<WorkflowInterceptor> changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, changed, sharing, shadowLagMs, envelopes);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        changed, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another part in acting for workflows. */
   public EngineConfig withSharing(Sharing changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, changed, shadowLagMs, envelopes);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, changed, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with shadows that may lag behind their journals for longer, or not. */
   public EngineConfig withShadowLagMs(int changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, changed, envelopes);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, changed, envelopes, busyEffects);
   }
 
   /** The same, storing values in other envelopes. */
@@ -146,11 +167,21 @@ public record EngineConfig(
       Discreet.tell(interceptors);
     }
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, changed);
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, changed, busyEffects);
+  }
+
+  /** The same, passing places of queues on from another load on. */
+  public EngineConfig withBusyEffects(int changed) {
+    return new EngineConfig(
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, changed);
   }
 
   /** The same for another node. */
   public EngineConfig withNode(String changed) {
-    return new EngineConfig(cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format, interceptors, sharing, shadowLagMs, envelopes);
+    return new EngineConfig(
+        cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 }

@@ -30,7 +30,8 @@ import org.slf4j.Logger;
  *
  * <p>Asking and giving back are commands that go through the {@linkplain Ownership#relay relay}: in order, many in one entry of the log,
  * and told if they are lost. What becomes of them is applied. A place that comes for somebody who does not want it any more goes back at
- * once, so none is left over, whatever was lost, repeated or replaced by a snapshot.
+ * once, so none is left over, whatever was lost, repeated or replaced by a snapshot. Under load most effects need no command: see
+ * {@link LentPlaces}.
  *
  * <p>Any thread; runs are woken without the lock.
  */
@@ -70,6 +71,10 @@ public final class Places {
   /** Those whose runs sleep, or are about to begin anew, by number of the run. */
   private final Map<Long, List<Asked>> left = new HashMap<>();
 
+  private final LentPlaces lent;
+
+  private boolean sweeping;
+
   private long numbers;
 
   /** After which silence this process loses the first of its places, in milliseconds. */
@@ -84,13 +89,14 @@ public final class Places {
   private boolean stopped;
 
   /** None yet. */
-  Places(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader) {
+  Places(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader, int busyEffects) {
     this.runtime = runtime;
     this.ownership = ownership;
     this.clock = clock;
     this.capabilities = capabilities;
     this.reader = reader;
     self = ownership.self();
+    lent = new LentPlaces(runtime, busyEffects, new Borrower());
   }
 
   /** Where an effect is in its run. */
@@ -110,6 +116,9 @@ public final class Places {
 
     /** Whether the queue has not taken it, and is to be asked again. */
     private boolean refused;
+
+    /** Whether its run may be put to sleep until the group gives the place: then none is passed to it. */
+    private boolean maySleep;
 
     private boolean begun;
     private volatile boolean given;
@@ -147,6 +156,7 @@ public final class Places {
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
     boolean isToCome(List<Long> numbers) {
       synchronized (Places.this) {
+        maySleep = true;
         return !given && !refused && numbers.add(number);
       }
     }
@@ -163,6 +173,7 @@ public final class Places {
     void leave() {
       boolean returns = returns();
       synchronized (Places.this) {
+        maySleep = true;
         if (returns && asked.get(number) == this) {
           left.computeIfAbsent(run.run(), _ -> new ArrayList<>()).add(this);
           if (given) {
@@ -205,6 +216,38 @@ public final class Places {
       }
     }
 
+    /** The body has returned, and whom it has called is done: the next effect of this process has the place, or the group. */
+    void passOn() {
+      Asked next;
+      synchronized (Places.this) {
+        if (!begun || asked.get(number) != this || !lent.mayPass(number)) {
+          giveBack();
+          return;
+        }
+        next = asked.get(lent.firstWaiting(entry));
+        if (next == null) {
+          lent.spare(number);
+          return;
+        }
+        if (next.maySleep || next.refused) {
+          giveBack();
+          return;
+        }
+        asked.remove(next.number);
+        Places.this.giveBack(next.number);
+        lent.pass(number, next.run, next.effect);
+        next.has(number);
+      }
+      next.wake.run();
+    }
+
+    /** It has a place that another effect had before. */
+    private void has(long passed) {
+      number = passed;
+      asked.put(passed, this);
+      given = true;
+    }
+
     /** The body has returned, or is not to run. Once is enough, and does nothing to a place that was {@linkplain #leave left}. */
     void giveBack() {
       synchronized (Places.this) {
@@ -231,14 +274,30 @@ public final class Places {
         place.number = before.number;
         place.sinceMs = before.sinceMs;
         place.given = before.given;
+        place.maySleep = before.maySleep;
       } else {
         if (before != null) {
           before.giveBack();
         }
-        ask(place);
+        long spare = lent.take(entry, place.run, effect);
+        if (spare == LentPlaces.NONE) {
+          ask(place);
+        } else {
+          place.has(spare);
+        }
       }
     }
     return place;
+  }
+
+  /** Whether an effect that waits so is likely to get its place from another one of this process. */
+  synchronized boolean arePassedOn(QueueEntry entry) {
+    return lent.hasLoans(entry);
+  }
+
+  /** The process is about to end, and keeps no place that no effect has. */
+  synchronized void leaving() {
+    lent.close();
   }
 
   /** A run has ended: it does not come back for its places. */
@@ -294,6 +353,7 @@ public final class Places {
       return;
     }
     long number = place.number;
+    lent.asked(place.entry, number);
     send(() -> new Command.AskPlace(clock.nowMs(), self, number, place.entry, place.run, place.effect), () -> asked.containsKey(number));
     keepLater();
   }
@@ -325,6 +385,7 @@ public final class Places {
   }
 
   private void giveBack(long number) {
+    lent.forget(number);
     send(() -> new Command.ReturnPlace(clock.nowMs(), self, number), () -> true);
   }
 
@@ -371,10 +432,43 @@ public final class Places {
 
   private synchronized void keep() {
     keeping = null;
+    lent.tidy();
     if (!asked.isEmpty() && !stopped) {
       // If it is lost, the next one will do.
       send(() -> new Command.KeepPlaces(clock.nowMs(), self), () -> false);
       keepLater();
+    }
+  }
+
+  private void sweepLater() {
+    if (!sweeping && !stopped && lent.hasLoans()) {
+      sweeping = true;
+      runtime.schedule(LentPlaces.SWEEP_MS, this::sweep);
+    }
+  }
+
+  private synchronized void sweep() {
+    sweeping = false;
+    lent.sweep();
+    sweepLater();
+  }
+
+  private final class Borrower implements LentPlaces.Borrower {
+    @Override
+    public boolean waits(long number) {
+      Asked place = asked.get(number);
+      return place != null && !place.given;
+    }
+
+    @Override
+    public void report(long number, Command.Ref run, String effect, long passes) {
+      send(() -> new Command.PassPlace(clock.nowMs(), self, number, run, effect, passes), () -> asked.containsKey(number));
+    }
+
+    @Override
+    public void giveBackSpare(long number) {
+      asked.remove(number);
+      giveBack(number);
     }
   }
 
@@ -391,19 +485,32 @@ public final class Places {
       if (place == null && answer.given()) {
         giveBack(answer.number());
       }
-      if (place != null && !answer.given()) {
+      if (place != null && !answer.given() && !place.given) {
         refused(place, "it is not there, is full, or takes no more");
       }
       if (place == null || !answer.given()) {
         return;
       }
       place.given = true;
+      if (answer.lent()) {
+        lent.lent(place.entry, place.number);
+        sweepLater();
+      }
       if (left.getOrDefault(place.run.run(), List.of()).contains(place)) {
         // Its run was woken in this moment.
         place.keepForAWhile();
       }
     }
     place.wake.run();
+  }
+
+  /** Nobody waits for a place that is passed on. */
+  void applied(Applied.LoanRenewed renewed) {
+    if (renewed.holder().equals(self)) {
+      synchronized (this) {
+        lent.renewed(renewed.number());
+      }
+    }
   }
 
   /** The group has heard a process. */
@@ -433,6 +540,7 @@ public final class Places {
   void applied(Applied.PlacesLost lost) {
     if (lost.holder().equals(self)) {
       synchronized (this) {
+        lent.endAll();
         asked.values().stream().filter(place -> !place.begun).toList().forEach(this::askAgain);
       }
     }
@@ -445,6 +553,7 @@ public final class Places {
   void restored() {
     List<Asked> given = new ArrayList<>();
     synchronized (this) {
+      lent.endAll();
       Map<Long, Boolean> known = reader.placesAskedBy(self);
       known.keySet().forEach(number -> numbers = Math.max(numbers, number));
       known.forEach(
@@ -457,8 +566,8 @@ public final class Places {
               given.add(place);
             }
           });
-      // One that is under way may come as well: nobody will want it.
-      asked.values().stream().filter(place -> !place.given && !known.containsKey(place.number)).toList().forEach(this::askAgain);
+      // One that was given may have been lost since. One that is under way may come as well: nobody will want it.
+      asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
     }
     given.forEach(place -> place.wake.run());
   }

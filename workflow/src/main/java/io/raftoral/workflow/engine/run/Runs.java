@@ -84,7 +84,7 @@ public final class Runs {
     services =
         new RunServices(
             config, runtime, proposer, ownership, new EffectGuard(runtime, Mandate.of(group, ownership), config.leaseMarginMs()),
-            new Places(runtime, ownership, clock, capabilities, reader),
+            new Places(runtime, ownership, clock, capabilities, reader, config.busyEffects()),
             new Laggards(runtime, config.shadowLagMs()), new Lingering(runtime), latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes);
     sleeping = new SleepingRuns(services, hosts.values());
     watchdog = new Watchdog(services, hosts.values());
@@ -212,6 +212,7 @@ public final class Runs {
       case Applied.QueueDue due -> {}
       case Applied.HolderSeen seen -> services.places().applied(seen);
       case Applied.PlaceGiven given -> services.places().applied(given);
+      case Applied.LoanRenewed renewed -> services.places().applied(renewed);
       case Applied.PlacesLost lost -> services.places().applied(lost);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());
@@ -354,6 +355,7 @@ public final class Runs {
 
   /** Stops all effects for good: the node is about to close. */
   public void stopEffects() {
+    services.places().leaving();
     if (services.ownership().owners().inForce()) {
       services.lease().stop();
     } else {
@@ -371,6 +373,7 @@ public final class Runs {
    */
   public boolean drained() {
     services.lease().drain();
+    services.places().leaving();
     if (services.ownership().owners().inForce()) {
       services.ownership().permit().close();
       return !services.ownership().acts();

@@ -82,8 +82,15 @@ public sealed interface Applied {
    */
   record HolderSeen(Holder holder, long silentMs, long keptMs) implements Applied {}
 
-  /** A side effect has the place that its process has asked for, or the queue does not take it. */
-  record PlaceGiven(Holder holder, long number, boolean given) implements Applied {}
+  /**
+   * A side effect has the place that its process has asked for, or the queue does not take it.
+   *
+   * @param lent whether the process may pass it on to others of its effects for a while
+   */
+  record PlaceGiven(Holder holder, long number, boolean given, boolean lent) implements Applied {}
+
+  /** A process may go on passing a place on. */
+  record LoanRenewed(Holder holder, long number) implements Applied {}
 
   /** The group knows of no place of the process: it has said nothing for too long. */
   record PlacesLost(Holder holder) implements Applied {}

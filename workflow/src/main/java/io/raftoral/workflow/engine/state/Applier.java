@@ -199,6 +199,7 @@ public final class Applier {
       case Command.QueueDue due -> queues.due(due);
       case Command.AskPlace ask -> queues.places().ask(ask);
       case Command.ReturnPlace back -> queues.places().giveBack(back);
+      case Command.PassPlace pass -> queues.places().passed(pass);
       case Command.KeepPlaces keep -> queues.places().keep(keep);
       case Command.LosePlaces lose -> queues.places().lose(lose);
     }

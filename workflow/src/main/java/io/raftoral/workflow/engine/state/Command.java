@@ -356,6 +356,13 @@ public sealed interface Command {
   /** The body of the effect has returned, or will not run. */
   record ReturnPlace(long timeMs, Holder holder, long number) implements Command {}
 
+  /**
+   * A process has passed a place that was lent to it from one of its effects to another, and this one has had it last.
+   *
+   * @param passes how often that was done since the place was given
+   */
+  record PassPlace(long timeMs, Holder holder, long number, Ref run, String effect, long passes) implements Command {}
+
   /** A process that has places is there. */
   record KeepPlaces(long timeMs, Holder holder) implements Command {}
 

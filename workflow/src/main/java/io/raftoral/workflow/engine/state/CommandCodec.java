@@ -143,6 +143,14 @@ public final class CommandCodec {
                   .setEffect(ask.effect()));
       case Command.ReturnPlace back ->
           builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).setNumber(back.number()));
+      case Command.PassPlace pass ->
+          builder.setPassPlace(
+              WorkflowProto.PassPlace.newBuilder()
+                  .setHolder(pass.holder().encode())
+                  .setNumber(pass.number())
+                  .setRun(ref(pass.run().run(), pass.run().slot()))
+                  .setEffect(pass.effect())
+                  .setPasses(pass.passes()));
       case Command.KeepPlaces keep -> builder.setKeepPlaces(WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
       case Command.LosePlaces lose ->
           builder.setLosePlaces(WorkflowProto.LosePlaces.newBuilder().addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
@@ -205,6 +213,7 @@ public final class CommandCodec {
           Command.QueueDue _,
           Command.AskPlace _,
           Command.ReturnPlace _,
+          Command.PassPlace _,
           Command.KeepPlaces _,
           Command.LosePlaces _ ->
           4;
@@ -394,6 +403,11 @@ public final class CommandCodec {
       }
       case RETURN_PLACE ->
           new Command.ReturnPlace(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumber());
+      case PASS_PLACE -> {
+        WorkflowProto.PassPlace p = command.getPassPlace();
+        Command.Ref run = new Command.Ref(p.getRun().getRun(), p.getRun().getSlot());
+        yield new Command.PassPlace(timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
+      }
       case KEEP_PLACES -> new Command.KeepPlaces(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
       case LOSE_PLACES ->
           new Command.LosePlaces(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());

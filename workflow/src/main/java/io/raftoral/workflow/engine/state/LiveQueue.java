@@ -160,6 +160,16 @@ final class LiveQueue {
     return limits.running() > 0 && running >= limits.running();
   }
 
+  /**
+   * Whether a process may pass a place on to another of its effects. That overtakes nobody but effects which wait just as these do.
+   *
+   * @param alike how many wait without a key, and with their priority
+   */
+  boolean lends(long alike) {
+    boolean overLimit = limits.running() > 0 && running > limits.running();
+    return limits.rate() == 0 && !paused && !draining && !overLimit && waiting == alike && waitingEffects == alike;
+  }
+
   /** Whether another run of a key may begin that has so many. */
   boolean admits(String key, int runningOfKey) {
     return key.isEmpty() || limits.runningPerKey() == 0 || runningOfKey < limits.runningPerKey();

@@ -140,7 +140,7 @@ final class PlaceState {
     LiveQueue queue = queues.find(a.entry().queue());
     Applied.@Nullable Reception refusal = queues.refusal(a.entry());
     if (queue == null || refusal != null) {
-      writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false));
+      writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, false));
       return;
     }
     if (isKnown(a.holder(), a.number())) {
@@ -218,7 +218,34 @@ final class PlaceState {
             .build()
             .toByteArray());
     wake(asked);
-    writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true));
+    boolean lent = next.key().isEmpty() && queue.lends(next.behind());
+    writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true, lent));
+  }
+
+  /** Counts the effects that have had a place since, shows the last one with it, and lends it for longer if nobody waits. */
+  void passed(Command.PassPlace p) {
+    byte[] ref = ref(p.holder(), p.number());
+    byte[] stored = writer.get(key(ref));
+    WorkflowProto.AskedPlace asked = stored == null ? null : Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
+    LiveQueue queue = asked == null ? null : queues.find(asked.getEntry().getQueue());
+    byte[] held = queue == null ? null : writer.get(queue.keys.place(ref));
+    if (asked == null || queue == null || held == null || p.passes() <= asked.getPasses()) {
+      return;
+    }
+    writer.put(key(ref), asked.toBuilder().setPasses(p.passes()).build().toByteArray());
+    writer.put(
+        queue.keys.place(ref),
+        Stored.parse(WorkflowProto.QueuePlace.parser(), held).toBuilder()
+            .setRun(WorkflowProto.RunRef.newBuilder().setRun(p.run().run()).setSlot(p.run().slot()))
+            .setSinceMs(writer.clockMs())
+            .setEffect(p.effect())
+            .build()
+            .toByteArray());
+    queue.begun += p.passes() - asked.getPasses();
+    queues.touch(queue);
+    if (queue.lends(0)) {
+      writer.events.add(new Applied.LoanRenewed(p.holder(), p.number()));
+    }
   }
 
   void giveBack(Command.ReturnPlace r) {
@@ -232,7 +259,7 @@ final class PlaceState {
   void purged(byte[] ref) {
     if (release(ref)) {
       seen(holder(ref), -1, LiveQueue.NEVER);
-      writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false));
+      writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false, false));
     }
   }
 

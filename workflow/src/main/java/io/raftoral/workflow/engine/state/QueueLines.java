@@ -33,9 +33,10 @@ final class QueueLines {
    * The first of those whose turn it is.
    *
    * @param ref as it was {@linkplain #add added}
+   * @param behind how many still wait in its line
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Next(byte[] ref, long ticket, String key, int priority) {}
+  record Next(byte[] ref, long ticket, String key, int priority, long behind) {}
 
   // -------------------------------------------------------------------------------------------- to wait
 
@@ -142,7 +143,7 @@ final class QueueLines {
       endTurn(queue, line);
     }
     follow(queue, key);
-    return new Next(ref, ticket, key.name, priority);
+    return new Next(ref, ticket, key.name, priority, line.waiting);
   }
 
   /** A place of a key is free. */

@@ -218,6 +218,7 @@ class BatchCutsTest {
       case 0 -> new Command.QueueDue(nowMs, List.of(name));
       case 4, 5, 6 -> new Command.AskPlace(nowMs, holder, random.nextInt(20), entry, new Command.Ref(1, 1), "e");
       case 7, 8 -> new Command.ReturnPlace(nowMs, holder, random.nextInt(20));
+      case 11 -> new Command.PassPlace(nowMs, holder, random.nextInt(20), new Command.Ref(2, 1), "f", random.nextInt(5));
       case 9 -> new Command.KeepPlaces(nowMs, holder);
       case 10 -> new Command.LosePlaces(nowMs, List.of(holder));
       case 1 -> new Command.ChangeQueue(nowMs, new Request.ChangeQueue(name, any(random, Request.ChangeQueue.Kind.values()), request));

@@ -84,6 +84,7 @@ class CommandCodecTest {
     Holder holder = new Holder(3, 1L << 40);
     survives(new Command.AskPlace(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.Ref(4, 5), "charge"));
     survives(new Command.ReturnPlace(1, holder, 7));
+    survives(new Command.PassPlace(1, holder, 7, new Command.Ref(5, 9), "charge", 12));
     survives(new Command.KeepPlaces(1, holder));
     survives(new Command.LosePlaces(1, List.of(holder)));
     survives(new Command.QueueDue(1, List.of("bank", "mail")));

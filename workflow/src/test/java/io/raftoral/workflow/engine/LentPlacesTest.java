@@ -1,0 +1,263 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.QueuePlace;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Under load side effects pass their places on to one another: that spares commands, and takes nothing from the limit. */
+class LentPlacesTest extends Scenarios {
+  private static final String BANK = "bank";
+
+  /** For how long a place is passed on without a word of the group, and a little more. */
+  private static final long LOAN_MS = 300;
+
+  /** How long the bank takes for a call. */
+  private static final long CALL_MS = 10;
+
+  private final List<EffectContext> calls = new ArrayList<>();
+  private final Set<EffectContext> open = new HashSet<>();
+  private int most;
+  private int requests;
+
+  /** Whether workflows go on to their next call. */
+  private boolean busy;
+
+  /** Whether the bank answers nothing. */
+  private boolean hangs;
+
+  /** Workflows call the bank again and again, as their input says: {@code free}, {@code urgent}, with a {@code key}, or plainly. */
+  private TestCluster cluster(boolean shared, QueueLimits limits) {
+    calls.clear();
+    open.clear();
+    most = 0;
+    busy = true;
+    WorkflowType<String, String> type =
+        type(
+            (context, how) -> {
+              var free = context.sideEffect("charge", Boolean.class, this::charge);
+              var effect =
+                  switch (how) {
+                    case "free" -> free;
+                    case "urgent" -> free.withLimit(QueueEntry.in(BANK).withPriority(1));
+                    case "key" -> free.withLimit(QueueEntry.in(BANK).withKey("account"));
+                    default -> free.withLimit(BANK);
+                  };
+              int made = 1;
+              while (effect.call()) {
+                made++;
+              }
+              return made + " calls";
+            });
+    TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
+    cluster.set(three);
+    three.elect(1);
+    three.settle();
+    three.announceAll();
+    three.advance(1_000);
+    put(three, limits);
+    return three;
+  }
+
+  private boolean charge(EffectContext effect) throws InterruptedException {
+    SteppedRuntime runtime = cluster.get().runtime;
+    calls.add(effect);
+    open.add(effect);
+    most = Math.max(most, open.size());
+    long untilMs = runtime.nowMs() + CALL_MS;
+    runtime.schedule(CALL_MS, runtime::wakeAll);
+    while (hangs || runtime.nowMs() < untilMs) {
+      runtime.block();
+    }
+    open.remove(effect);
+    return busy;
+  }
+
+  private void ask(TestCluster three, Request.Command request) {
+    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(request);
+    three.settle();
+    assertThat(answer).isCompletedWithValueMatching(any -> true);
+  }
+
+  private void put(TestCluster three, QueueLimits limits) {
+    ask(three, new Request.PutQueue(BANK, limits, false, "r" + requests++));
+  }
+
+  private void start(TestCluster three, String how, int runs) {
+    for (int run = 1; run <= runs; run++) {
+      Request.Start start = new Request.Start("w", 0, how + run, json("\"" + how + "\""));
+      boolean started = false;
+      for (int node = 1; node <= 3 && !started; node++) {
+        CompletableFuture<Answer> answer = three.engine(node).requests().execute(start);
+        three.settle();
+        started = answer.isDone() && !answer.isCompletedExceptionally();
+      }
+      assertThat(started).as("%s is started by its owner", start.workflowId()).isTrue();
+    }
+  }
+
+  private static QueueDescription bank(TestCluster three) {
+    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(BANK))).queues().getFirst();
+  }
+
+  /** The calls that begin in the next so many milliseconds. */
+  private List<EffectContext> callsIn(TestCluster three, long ms) {
+    int before = calls.size();
+    three.advance(ms);
+    return List.copyOf(calls.subList(before, calls.size()));
+  }
+
+  private void endsIdle(TestCluster three) {
+    busy = false;
+    three.advance(LOAN_MS);
+    assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly(0L, 0L);
+    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+  }
+
+  private double commandsOfACall(String how, QueueLimits limits) {
+    TestCluster three = cluster(false, limits);
+    start(three, how, 6);
+    three.advance(LOAN_MS);
+    long before = three.committedIndex();
+    int made = callsIn(three, 1_000).size();
+    return (double) (three.committedIndex() - before) / made;
+  }
+
+  @Test
+  void aLimitThatIsNotReachedTakesFewCommands() {
+    double free = commandsOfACall("free", QueueLimits.atMost(10));
+    assertThat(commandsOfACall("plain", QueueLimits.atMost(10))).isBetween(free, free + 0.1);
+  }
+
+  @Test
+  void withARateOrAKeyEachCallAsksTheGroup() {
+    assertThat(commandsOfACall("plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1)))).isGreaterThan(2);
+    assertThat(commandsOfACall("key", QueueLimits.atMost(10))).isGreaterThan(2);
+  }
+
+  @Test
+  void everyCallIsCountedAndNoPlaceIsLeftOver() {
+    for (int limit : new int[] {3, 30}) {
+      TestCluster three = cluster(true, QueueLimits.atMost(limit));
+      start(three, "plain", 12);
+      three.advance(1_000);
+      endsIdle(three);
+
+      assertThat(most).isEqualTo(Math.min(limit, 12));
+      assertThat(bank(three).begun()).isGreaterThanOrEqualTo(calls.size()).isLessThan(calls.size() * 11L / 10);
+    }
+  }
+
+  @Test
+  void theWorkflowsOfOneProcessTakeTurns() {
+    TestCluster three = cluster(false, QueueLimits.atMost(3));
+    start(three, "plain", 9);
+    three.advance(LOAN_MS);
+
+    List<String> ids = callsIn(three, 900).stream().map(EffectContext::workflowId).toList();
+    assertThat(Set.copyOf(ids)).hasSize(9).allSatisfy(id -> assertThat(ids).filteredOn(id::equals).hasSizeBetween(29, 31));
+  }
+
+  @Test
+  void otherProcessesGetTheirTurn() {
+    TestCluster three = cluster(true, QueueLimits.atMost(3));
+    start(three, "plain", 12);
+    for (int second = 0; second < 3; second++) {
+      assertThat(callsIn(three, 1_000).stream().map(EffectContext::workflowId).distinct()).hasSize(12);
+    }
+    assertThat(most).isEqualTo(3);
+  }
+
+  @Test
+  void anUrgentEffectIsOvertakenForOneLoanAtMost() {
+    TestCluster three = cluster(false, QueueLimits.atMost(3));
+    start(three, "plain", 9);
+    three.advance(LOAN_MS);
+    start(three, "urgent", 3);
+    three.advance(LOAN_MS);
+
+    List<EffectContext> later = callsIn(three, 500);
+    assertThat(later).filteredOn(call -> call.workflowId().startsWith("urgent")).hasSizeGreaterThan(later.size() / 2);
+  }
+
+  @Test
+  void aLowerLimitHoldsAfterOneLoan() {
+    TestCluster three = cluster(false, QueueLimits.atMost(10));
+    start(three, "plain", 8);
+    three.advance(1_000);
+    put(three, QueueLimits.atMost(2));
+    three.advance(LOAN_MS);
+    most = 0;
+
+    assertThat(callsIn(three, 1_000)).isNotEmpty();
+    assertThat(most).isEqualTo(2);
+    endsIdle(three);
+  }
+
+  @Test
+  void nothingBeginsInAQueueThatIsPausedOrDrainsAfterOneLoan() {
+    for (Request.ChangeQueue.Kind kind : List.of(Request.ChangeQueue.Kind.PAUSE, Request.ChangeQueue.Kind.DRAIN, Request.ChangeQueue.Kind.DELETE)) {
+      TestCluster three = cluster(false, QueueLimits.atMost(10));
+      start(three, "plain", 6);
+      three.advance(1_000);
+      ask(three, new Request.ChangeQueue(BANK, kind, "change"));
+      three.advance(LOAN_MS);
+
+      assertThat(callsIn(three, 2_000)).as("%s", kind).isEmpty();
+    }
+  }
+
+  @Test
+  void aRateThatIsAddedHoldsAfterOneLoan() {
+    TestCluster three = cluster(false, QueueLimits.atMost(10));
+    start(three, "plain", 6);
+    three.advance(1_000);
+    put(three, QueueLimits.atMost(10).withRate(10, Duration.ofSeconds(1)).withBurst(1));
+    three.advance(LOAN_MS);
+
+    assertThat(callsIn(three, 1_000)).hasSizeBetween(9, 11);
+  }
+
+  @Test
+  void aQueueShowsWhoHasItsPlacesWhenCallsHang() {
+    TestCluster three = cluster(false, QueueLimits.atMost(4));
+    start(three, "plain", 7);
+    three.advance(1_111);
+    hangs = true;
+    three.advance(LOAN_MS);
+
+    assertThat(bank(three).places())
+        .extracting(QueuePlace::workflowId)
+        .hasSize(4)
+        .containsExactlyInAnyOrderElementsOf(open.stream().map(EffectContext::workflowId).toList());
+  }
+
+  @Test
+  void aNodeThatIsAboutToCloseKeepsNoSparePlace() {
+    TestCluster three = cluster(false, QueueLimits.atMost(10));
+    start(three, "plain", 6);
+    three.advance(1_000);
+    busy = false;
+    three.advance(CALL_MS);
+    assertThat(open).isEmpty();
+    assertThat(bank(three).running()).as("spare").isPositive();
+
+    var _ = three.engine(1).drained();
+    three.settle();
+
+    assertThat(bank(three).running()).isZero();
+  }
+}
