@@ -22,8 +22,11 @@ import org.junit.jupiter.api.Test;
 class LentPlacesTest extends Scenarios {
   private static final String BANK = "bank";
 
-  /** For how long a place is passed on without a word of the group, and a little more. */
-  private static final long LOAN_MS = 300;
+  /** In which time a process is found to be busy or idle, and has told the group who has its places. */
+  private static final long A_WHILE_MS = 300;
+
+  /** For how long a place is passed on while others wait, and a call more. */
+  private static final long BRIEF_MS = 40;
 
   /** How long the bank takes for a call. */
   private static final long CALL_MS = 10;
@@ -122,7 +125,7 @@ class LentPlacesTest extends Scenarios {
 
   private void endsIdle(TestCluster three) {
     busy = false;
-    three.advance(LOAN_MS);
+    three.advance(A_WHILE_MS);
     assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly(0L, 0L);
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
@@ -130,7 +133,7 @@ class LentPlacesTest extends Scenarios {
   private double commandsOfACall(String how, QueueLimits limits) {
     TestCluster three = cluster(false, limits);
     start(three, how, 6);
-    three.advance(LOAN_MS);
+    three.advance(A_WHILE_MS);
     long before = three.committedIndex();
     int made = callsIn(three, 1_000).size();
     return (double) (three.committedIndex() - before) / made;
@@ -165,7 +168,7 @@ class LentPlacesTest extends Scenarios {
   void theWorkflowsOfOneProcessTakeTurns() {
     TestCluster three = cluster(false, QueueLimits.atMost(3));
     start(three, "plain", 9);
-    three.advance(LOAN_MS);
+    three.advance(A_WHILE_MS);
 
     List<String> ids = callsIn(three, 900).stream().map(EffectContext::workflowId).toList();
     assertThat(Set.copyOf(ids)).hasSize(9).allSatisfy(id -> assertThat(ids).filteredOn(id::equals).hasSizeBetween(29, 31));
@@ -175,31 +178,31 @@ class LentPlacesTest extends Scenarios {
   void otherProcessesGetTheirTurn() {
     TestCluster three = cluster(true, QueueLimits.atMost(3));
     start(three, "plain", 12);
-    for (int second = 0; second < 3; second++) {
-      assertThat(callsIn(three, 1_000).stream().map(EffectContext::workflowId).distinct()).hasSize(12);
+    for (int times = 0; times < 10; times++) {
+      assertThat(callsIn(three, 5 * BRIEF_MS).stream().map(EffectContext::workflowId).distinct()).hasSize(12);
     }
     assertThat(most).isEqualTo(3);
   }
 
   @Test
-  void anUrgentEffectIsOvertakenForOneLoanAtMost() {
+  void anUrgentEffectIsOvertakenOnlyBriefly() {
     TestCluster three = cluster(false, QueueLimits.atMost(3));
     start(three, "plain", 9);
-    three.advance(LOAN_MS);
+    three.advance(A_WHILE_MS);
     start(three, "urgent", 3);
-    three.advance(LOAN_MS);
+    assertThat(callsIn(three, BRIEF_MS)).anyMatch(call -> call.workflowId().startsWith("urgent"));
 
     List<EffectContext> later = callsIn(three, 500);
     assertThat(later).filteredOn(call -> call.workflowId().startsWith("urgent")).hasSizeGreaterThan(later.size() / 2);
   }
 
   @Test
-  void aLowerLimitHoldsAfterOneLoan() {
+  void aLowerLimitHoldsOnceTheCallsUnderWayHaveEnded() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 8);
     three.advance(1_000);
     put(three, QueueLimits.atMost(2));
-    three.advance(LOAN_MS);
+    three.advance(CALL_MS);
     most = 0;
 
     assertThat(callsIn(three, 1_000)).isNotEmpty();
@@ -208,25 +211,23 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
-  void nothingBeginsInAQueueThatIsPausedOrDrainsAfterOneLoan() {
+  void nothingBeginsInAQueueThatIsPausedDrainsOrIsGone() {
     for (Request.ChangeQueue.Kind kind : List.of(Request.ChangeQueue.Kind.PAUSE, Request.ChangeQueue.Kind.DRAIN, Request.ChangeQueue.Kind.DELETE)) {
       TestCluster three = cluster(false, QueueLimits.atMost(10));
       start(three, "plain", 6);
       three.advance(1_000);
       ask(three, new Request.ChangeQueue(BANK, kind, "change"));
-      three.advance(LOAN_MS);
 
       assertThat(callsIn(three, 2_000)).as("%s", kind).isEmpty();
     }
   }
 
   @Test
-  void aRateThatIsAddedHoldsAfterOneLoan() {
+  void aRateThatIsAddedHoldsAtOnce() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
     three.advance(1_000);
     put(three, QueueLimits.atMost(10).withRate(10, Duration.ofSeconds(1)).withBurst(1));
-    three.advance(LOAN_MS);
 
     assertThat(callsIn(three, 1_000)).hasSizeBetween(9, 11);
   }
@@ -237,12 +238,26 @@ class LentPlacesTest extends Scenarios {
     start(three, "plain", 7);
     three.advance(1_111);
     hangs = true;
-    three.advance(LOAN_MS);
+    three.advance(A_WHILE_MS);
 
     assertThat(bank(three).places())
         .extracting(QueuePlace::workflowId)
         .hasSize(4)
         .containsExactlyInAnyOrderElementsOf(open.stream().map(EffectContext::workflowId).toList());
+  }
+
+  @Test
+  void whoeverWaitsForASparePlaceGetsItAtOnce() {
+    TestCluster three = cluster(false, QueueLimits.atMost(6));
+    start(three, "plain", 6);
+    three.advance(1_000);
+    busy = false;
+    three.advance(CALL_MS);
+    assertThat(bank(three).running()).as("spare").isEqualTo(6);
+
+    start(three, "key", 1);
+
+    assertThat(open).extracting(EffectContext::workflowId).containsExactly("key1");
   }
 
   @Test

@@ -121,6 +121,8 @@ public enum PlantedBug {
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
       new CallAnswers(Names.RUN + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
+  PLACE_PASSED_ON_TOO_LONG(
+      "a process goes on passing a place on that it has given back", new Returns(Names.RUN + "LentPlaces", "forget", 0)),
   WAITING_TIMES_FORGOTTEN(
       "what waits for a run to end does not begin when it has",
       new CallAnswers(Names.ENGINE + "state.ScheduleState", "ended", "schedule", 0)),

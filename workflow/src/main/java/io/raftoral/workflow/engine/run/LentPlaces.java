@@ -3,20 +3,22 @@ package io.raftoral.workflow.engine.run;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.Lending;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Places that a busy process passes from one of its side effects to the next, without a command. The group counts such a place as taken all
  * the while and one body has it at a time, so the limit holds as for any other.
  *
- * <p>A place is lent for a short time, which bounds how long others are overtaken and a changed queue goes unheeded. The process tells the
- * group who has it meanwhile, and gets more time if nobody waits. A place that nobody needs goes back soon.
+ * <p>How long a loan lasts is {@linkplain Lending the queue's word}. The process tells the group now and then who has the place, and gives
+ * back those that it does not need.
  *
  * <p>Places are known by the numbers that {@link Places} gives them, and guarded by its lock.
  */
@@ -24,13 +26,17 @@ final class LentPlaces {
   /** In place of a number. */
   static final long NONE = 0;
 
-  /** How often {@link #sweep} is due. A place goes back that was spare from one time to the next. */
+  /** How often {@link #sweep} is due. */
   static final long SWEEP_MS = 20;
 
-  private static final long LOAN_NANOS = 250_000_000;
+  /** How long a loan lasts while others wait. Under load it takes about as long until the group knows that those of this process do not. */
+  private static final long BRIEF_NANOS = 25_000_000;
 
-  /** With how much time left more is asked for: enough for a commit under load. */
-  private static final long RENEWAL_NANOS = 150_000_000;
+  /** How often the group is told who has a place. */
+  private static final long REPORT_NANOS = 250_000_000;
+
+  /** So many places stay spare though they are not used: one effect that finds none holds up all that come behind it. */
+  private static final int RESERVE = 8;
 
   /** In which time effects are counted, to see whether the process is busy. */
   private static final long BUSY_NANOS = 100_000_000;
@@ -69,7 +75,7 @@ final class LentPlaces {
     /** The one that was used last is at the end, so that those which are too many stay unused. */
     final ArrayDeque<Loan> spare = new ArrayDeque<>();
 
-    int loans;
+    final Set<Loan> loans = new LinkedHashSet<>();
     long countedFromNanos;
     int effects;
     int effectsBefore;
@@ -78,27 +84,39 @@ final class LentPlaces {
   private static final class Loan {
     final Line line;
     final long number;
-    long untilNanos;
+    boolean brief;
+    long briefSinceNanos;
     long passes;
     long reportedPasses;
+    long reportedNanos;
+
+    /** Who has had it last, unless that is the one who has asked for it. */
     Command.@Nullable Ref run;
+
     String effect = "";
     boolean spare;
     boolean spareAtSweep;
-    boolean renewing;
-    boolean over;
 
-    Loan(Line line, long number, long untilNanos) {
+    Loan(Line line, long number, long nowNanos) {
       this.line = line;
       this.number = number;
-      this.untilNanos = untilNanos;
+      reportedNanos = nowNanos;
+    }
+
+    void lasts(Lending lending, long nowNanos) {
+      briefSinceNanos = brief ? briefSinceNanos : nowNanos;
+      brief = lending == Lending.BRIEFLY;
+    }
+
+    boolean isOver(long nowNanos) {
+      return brief && nowNanos - briefSinceNanos >= BRIEF_NANOS;
     }
   }
 
   /** Whether effects that wait so may find a place without asking. */
   boolean hasLoans(QueueEntry entry) {
     Line line = lines.get(entry);
-    return line != null && line.loans > 0;
+    return line != null && !line.loans.isEmpty();
   }
 
   /** Whether there is anything to {@link #sweep}. */
@@ -115,10 +133,11 @@ final class LentPlaces {
     Line line = lines.computeIfAbsent(entry, _ -> new Line());
     count(line, nowNanos);
     for (Loan loan = line.spare.pollLast(); loan != null; loan = line.spare.pollLast()) {
-      if (!loan.over && nowNanos - loan.untilNanos < 0) {
+      if (!loan.isOver(nowNanos)) {
         pass(loan, run, effect);
         return loan.number;
       }
+      end(loan);
     }
     return NONE;
   }
@@ -146,28 +165,37 @@ final class LentPlaces {
     }
   }
 
-  /** The group has given a place that may be passed on. It is, if this process is busy. */
-  void lent(QueueEntry entry, long number) {
+  /** The group has given a place. It is passed on if it may be, and this process is busy. */
+  void given(QueueEntry entry, long number, Lending lending) {
     Line line = lines.get(entry);
     long nowNanos = runtime.nanoTime();
-    if (!closed && line != null && isBusy(line, nowNanos) && loans.putIfAbsent(number, new Loan(line, number, nowNanos + LOAN_NANOS)) == null) {
-      line.loans++;
+    if (lending != Lending.NOT && !closed && line != null && isBusy(line, nowNanos) && !loans.containsKey(number)) {
+      Loan loan = new Loan(line, number, nowNanos);
+      loan.lasts(lending, nowNanos);
+      loans.put(number, loan);
+      line.loans.add(loan);
     }
   }
 
-  /** The group lends a place for longer. */
-  void renewed(long number) {
-    Loan loan = loans.get(number);
-    if (loan != null) {
-      loan.untilNanos = runtime.nanoTime() + LOAN_NANOS;
-      loan.renewing = false;
+  /** A queue lends its places otherwise. Whoever has begun to wait for a spare one is not of this process, and gets it. */
+  void changed(String queue, Lending lending) {
+    long nowNanos = runtime.nanoTime();
+    for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && !loans.isEmpty(); priority++) {
+      Line line = lines.get(QueueEntry.in(queue).withPriority(priority));
+      for (Loan loan : line == null ? List.<Loan>of() : List.copyOf(line.loans)) {
+        if (lending == Lending.NOT || (lending == Lending.BRIEFLY && loan.spare)) {
+          end(loan);
+        } else {
+          loan.lasts(lending, nowNanos);
+        }
+      }
     }
   }
 
   /** Whether the effect that has this place may pass it on now. */
   boolean mayPass(long number) {
     Loan loan = loans.get(number);
-    return loan != null && !loan.spare && runtime.nanoTime() - loan.untilNanos < 0;
+    return loan != null && !loan.spare && !loan.isOver(runtime.nanoTime());
   }
 
   /** The number of the effect that is next to have such a place, or {@link #NONE}. */
@@ -211,29 +239,25 @@ final class LentPlaces {
     return loan;
   }
 
-  /** Ends the loans that are over or of no use, and asks for more time for the others. */
+  /** Ends the loans that are over or of no use, and tells the group of the others. */
   void sweep() {
     long nowNanos = runtime.nanoTime();
     for (Loan loan : List.copyOf(loans.values())) {
-      long leftNanos = loan.untilNanos - nowNanos;
-      if (leftNanos <= 0 || loan.spareAtSweep) {
+      if (loan.isOver(nowNanos) || !isBusy(loan.line, nowNanos) || (loan.spareAtSweep && loan.line.spare.size() > RESERVE)) {
         end(loan);
-      } else if (leftNanos <= RENEWAL_NANOS && !loan.renewing) {
-        loan.renewing = report(loan);
+      } else if (nowNanos - loan.reportedNanos >= REPORT_NANOS) {
+        loan.reportedNanos = nowNanos;
+        report(loan);
       }
       loan.spareAtSweep = loan.spare;
     }
-    lines.values().forEach(line -> line.spare.removeIf(loan -> loan.over));
   }
 
-  /** Returns whether there was news. */
-  private boolean report(Loan loan) {
-    if (loan.run == null || loan.passes == loan.reportedPasses) {
-      return false;
+  private void report(Loan loan) {
+    if (loan.run != null && loan.passes > loan.reportedPasses) {
+      loan.reportedPasses = loan.passes;
+      borrower.report(loan.number, loan.run, loan.effect, loan.passes);
     }
-    loan.reportedPasses = loan.passes;
-    borrower.report(loan.number, loan.run, loan.effect, loan.passes);
-    return true;
   }
 
   private void end(Loan loan) {
@@ -247,15 +271,17 @@ final class LentPlaces {
   void forget(long number) {
     Loan loan = loans.remove(number);
     if (loan != null) {
-      loan.over = true;
-      loan.line.loans--;
-      var _ = report(loan);
+      loan.line.loans.remove(loan);
+      if (loan.spare) {
+        loan.line.spare.remove(loan);
+      }
+      report(loan);
     }
   }
 
   /** No place that the process has now is passed on any more: the group may not count it. */
   void endAll() {
-    new ArrayList<>(loans.values()).forEach(this::end);
+    List.copyOf(loans.values()).forEach(this::end);
   }
 
   /** The same for good: what a process has when it ends is idle for long. */
@@ -268,6 +294,6 @@ final class LentPlaces {
   void tidy() {
     long nowNanos = runtime.nanoTime();
     lines.values().forEach(line -> line.asked.removeIf(number -> !borrower.waits(number)));
-    lines.values().removeIf(line -> line.loans == 0 && line.asked.isEmpty() && !isBusy(line, nowNanos));
+    lines.values().removeIf(line -> line.loans.isEmpty() && line.asked.isEmpty() && !isBusy(line, nowNanos));
   }
 }

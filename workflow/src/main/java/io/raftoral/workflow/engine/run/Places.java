@@ -492,10 +492,8 @@ public final class Places {
         return;
       }
       place.given = true;
-      if (answer.lent()) {
-        lent.lent(place.entry, place.number);
-        sweepLater();
-      }
+      lent.given(place.entry, place.number, answer.lending());
+      sweepLater();
       if (left.getOrDefault(place.run.run(), List.of()).contains(place)) {
         // Its run was woken in this moment.
         place.keepForAWhile();
@@ -504,13 +502,9 @@ public final class Places {
     place.wake.run();
   }
 
-  /** Nobody waits for a place that is passed on. */
-  void applied(Applied.LoanRenewed renewed) {
-    if (renewed.holder().equals(self)) {
-      synchronized (this) {
-        lent.renewed(renewed.number());
-      }
-    }
+  /** Others wait for places that may have been lent, or do not any more. */
+  synchronized void applied(Applied.LendingChanged changed) {
+    lent.changed(changed.queue(), changed.lending());
   }
 
   /** The group has heard a process. */

@@ -212,7 +212,7 @@ public final class Runs {
       case Applied.QueueDue due -> {}
       case Applied.HolderSeen seen -> services.places().applied(seen);
       case Applied.PlaceGiven given -> services.places().applied(given);
-      case Applied.LoanRenewed renewed -> services.places().applied(renewed);
+      case Applied.LendingChanged changed -> services.places().applied(changed);
       case Applied.PlacesLost lost -> services.places().applied(lost);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());

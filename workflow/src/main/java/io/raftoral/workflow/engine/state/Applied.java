@@ -85,12 +85,12 @@ public sealed interface Applied {
   /**
    * A side effect has the place that its process has asked for, or the queue does not take it.
    *
-   * @param lent whether the process may pass it on to others of its effects for a while
+   * @param lending whether the process may pass it on
    */
-  record PlaceGiven(Holder holder, long number, boolean given, boolean lent) implements Applied {}
+  record PlaceGiven(Holder holder, long number, boolean given, Lending lending) implements Applied {}
 
-  /** A process may go on passing a place on. */
-  record LoanRenewed(Holder holder, long number) implements Applied {}
+  /** From now on this holds for the places of a queue that were lent. */
+  record LendingChanged(String queue, Lending lending) implements Applied {}
 
   /** The group knows of no place of the process: it has said nothing for too long. */
   record PlacesLost(Holder holder) implements Applied {}

@@ -43,6 +43,9 @@ final class LiveQueue {
   private final int[] ready = new int[QueueEntry.LAST + 1];
   long dueMs = NEVER;
 
+  /** How its places were lent after the last command. */
+  Lending lent = Lending.NOT;
+
   /** How many first turns of a priority are kept in memory, and first tickets of a line with its key. */
   static final int MAX_KNOWN = 32;
 
@@ -87,6 +90,7 @@ final class LiveQueue {
       queue.ready[priority] = in.getReady(priority);
     }
     queue.dueMs = in.hasDueMs() ? in.getDueMs() : NEVER;
+    queue.lent = queue.lending();
     return queue;
   }
 
@@ -160,14 +164,13 @@ final class LiveQueue {
     return limits.running() > 0 && running >= limits.running();
   }
 
-  /**
-   * Whether a process may pass a place on to another of its effects. That overtakes nobody but effects which wait just as these do.
-   *
-   * @param alike how many wait without a key, and with their priority
-   */
-  boolean lends(long alike) {
+  /** How its places are lent as it is now. */
+  Lending lending() {
     boolean overLimit = limits.running() > 0 && running > limits.running();
-    return limits.rate() == 0 && !paused && !draining && !overLimit && waiting == alike && waitingEffects == alike;
+    if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
+      return Lending.NOT;
+    }
+    return waiting == 0 ? Lending.FREELY : Lending.BRIEFLY;
   }
 
   /** Whether another run of a key may begin that has so many. */

@@ -140,7 +140,7 @@ final class PlaceState {
     LiveQueue queue = queues.find(a.entry().queue());
     Applied.@Nullable Reception refusal = queues.refusal(a.entry());
     if (queue == null || refusal != null) {
-      writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, false));
+      writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, Lending.NOT));
       return;
     }
     if (isKnown(a.holder(), a.number())) {
@@ -218,11 +218,12 @@ final class PlaceState {
             .build()
             .toByteArray());
     wake(asked);
-    boolean lent = next.key().isEmpty() && queue.lends(next.behind());
-    writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true, lent));
+    // Passing it on must not undo what keys and priorities have decided.
+    Lending lending = next.key().isEmpty() && next.behind() == queue.waiting ? queue.lending() : Lending.NOT;
+    writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true, lending));
   }
 
-  /** Counts the effects that have had a place since, shows the last one with it, and lends it for longer if nobody waits. */
+  /** Counts the effects that have had a place since, and shows the last one with it. */
   void passed(Command.PassPlace p) {
     byte[] ref = ref(p.holder(), p.number());
     byte[] stored = writer.get(key(ref));
@@ -243,9 +244,6 @@ final class PlaceState {
             .toByteArray());
     queue.begun += p.passes() - asked.getPasses();
     queues.touch(queue);
-    if (queue.lends(0)) {
-      writer.events.add(new Applied.LoanRenewed(p.holder(), p.number()));
-    }
   }
 
   void giveBack(Command.ReturnPlace r) {
@@ -259,7 +257,7 @@ final class PlaceState {
   void purged(byte[] ref) {
     if (release(ref)) {
       seen(holder(ref), -1, LiveQueue.NEVER);
-      writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false, false));
+      writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false, Lending.NOT));
     }
   }
 

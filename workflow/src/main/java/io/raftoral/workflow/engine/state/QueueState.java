@@ -171,6 +171,7 @@ final class QueueState {
         queues.remove(queue.name);
         writer.delete(writer.keys.queue(queue.name));
         forget(queue);
+        lend(queue, Lending.NOT);
         writer.events.add(new Applied.QueueDue(queue.name, LiveQueue.NEVER));
         return Applied.Reception.ACCEPTED;
       }
@@ -282,6 +283,14 @@ final class QueueState {
         queue.dueMs = dueMs;
         writer.events.add(new Applied.QueueDue(queue.name, dueMs));
       }
+      lend(queue, queue.lending());
+    }
+  }
+
+  private void lend(LiveQueue queue, Lending lending) {
+    if (queue.lent != lending) {
+      queue.lent = lending;
+      writer.events.add(new Applied.LendingChanged(queue.name, lending));
     }
   }
 
