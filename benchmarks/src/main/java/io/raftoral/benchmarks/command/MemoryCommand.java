@@ -66,7 +66,7 @@ final class MemoryCommand implements Callable<Integer> {
     common.checked("--ended", ended, 1, 1_000_000);
     common.checked("--rehearse", rehearsed, 1, 900_000);
     common.introduce("Open workflows that sleep for a month, " + common.nodes() + " nodes in one JVM");
-    TextTable table = new TextTable(9, "open", "hot B each", "at rest MiB a node", "disk B each", "starts/s", "cold start ms");
+    TextTable table = new TextTable(9, "open", "hot B each", "at rest MiB a node", "disk B each", "starts/s", "cold start ms", "node start ms");
     common.print(table.header());
     rehearse();
     for (int each : open) {
@@ -74,7 +74,8 @@ final class MemoryCommand implements Callable<Integer> {
     }
     common.print("");
     common.print("hot and disk: for one workflow on one node. at rest: what all of them leave on the heap, which is caches of some"
-        + " 70 MiB at most. A cold start ends when a node is active again.");
+        + " 70 MiB at most. A cold start of all ends when one is active again, after an election timeout of "
+        + ELECTION_TIMEOUT.toSeconds() + " s; the start of one that was killed when it has caught up.");
     common.print("");
     checkpoints();
     return 0;
@@ -123,8 +124,10 @@ final class MemoryCommand implements Callable<Integer> {
       progress.now("open " + count + ": cold start");
       long stopped = System.nanoTime();
       long coldStartMs;
+      long nodeStartMs;
       try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
         coldStartMs = (System.nanoTime() - stopped) / 1_000_000;
+        nodeStartMs = startOneAgain(cluster);
         cluster.kill();
       }
       progress.clear();
@@ -135,7 +138,8 @@ final class MemoryCommand implements Callable<Integer> {
               CommonOptions.tenths(restingMib),
               CommonOptions.count(diskEach),
               CommonOptions.count(startsPerSecond),
-              CommonOptions.count(coldStartMs)));
+              CommonOptions.count(coldStartMs),
+              CommonOptions.count(nodeStartMs)));
       common.record(
           CommonOptions.figures("memory")
               .put("nodes", common.nodes())
@@ -144,10 +148,20 @@ final class MemoryCommand implements Callable<Integer> {
               .put("resting_heap_mib_a_node", restingMib)
               .put("disk_bytes_each", diskEach)
               .put("starts_per_s", startsPerSecond)
-              .put("cold_start_ms", coldStartMs));
+              .put("cold_start_ms", coldStartMs)
+              .put("node_start_ms", nodeStartMs));
     } finally {
       ScratchDirectories.delete(directory);
     }
+  }
+
+  /** Kills a node, and returns in how many milliseconds it has caught up after its start. */
+  private long startOneAgain(EngineCluster cluster) {
+    String killed = common.nodes() > 1 ? cluster.killFollower() : cluster.killActive().node();
+    long begun = System.nanoTime();
+    cluster.startNode(killed);
+    cluster.awaitCaughtUp(killed);
+    return (System.nanoTime() - begun) / 1_000_000;
   }
 
   /** Runs that have a thread, over all nodes. */

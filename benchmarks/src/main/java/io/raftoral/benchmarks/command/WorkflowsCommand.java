@@ -8,10 +8,15 @@ import io.raftoral.benchmarks.load.StatusLine;
 import io.raftoral.benchmarks.load.TextTable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -54,13 +59,20 @@ final class WorkflowsCommand implements Callable<Integer> {
   @Option(
       names = "--prewarm",
       defaultValue = "30",
-      description = "Seconds of mixed load before all, so that the JVM has compiled (default: ${DEFAULT-VALUE}).")
+      description = "Seconds of load before all, so that the JVM has compiled (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
+
+  @Option(
+      names = "--rounds",
+      defaultValue = "1",
+      description = "How often the kinds take turns; of several, their processor time is compared (default: ${DEFAULT-VALUE}).")
+  private int rounds;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     common.checked("--steps", steps, 1, 40_000);
     common.checked("--value-bytes", valueBytes, 2, 1 << 19);
+    common.checked("--rounds", rounds, 1, 1_000);
     concurrent.forEach(each -> common.checked("--concurrent", each, 1, 10_000));
     List<StepWorkflows.Kind> chosen = kinds.stream().map(this::kind).toList();
     common.introduce(
@@ -73,19 +85,49 @@ final class WorkflowsCommand implements Callable<Integer> {
     StatusLine progress = common.progress();
     if (prewarmSeconds > 0) {
       progress.now("warming up for " + prewarmSeconds + " s");
-      measure(StepWorkflows.Kind.MIXED, Math.min(256, Collections.max(concurrent)), prewarmSeconds, 0.1);
+      StepWorkflows.Kind most = chosen.contains(StepWorkflows.Kind.LIMITED) ? StepWorkflows.Kind.LIMITED : StepWorkflows.Kind.MIXED;
+      measure(most, Math.min(256, Collections.max(concurrent)), prewarmSeconds, 0.1);
     }
-    for (StepWorkflows.Kind kind : chosen) {
-      for (int each : concurrent) {
-        progress.now(kind + ", " + each + " at a time: " + (warmSeconds + seconds) + " s");
-        ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds);
-        progress.clear();
-        report(table, kind, each, outcome);
+    Map<Case, List<Double>> cpuMicros = new LinkedHashMap<>();
+    for (int round = 0; round < rounds; round++) {
+      for (StepWorkflows.Kind kind : chosen) {
+        for (int each : concurrent) {
+          progress.now(kind + ", " + each + " at a time: " + (warmSeconds + seconds) + " s");
+          ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds);
+          progress.clear();
+          report(table, kind, each, outcome);
+          cpuMicros.computeIfAbsent(new Case(kind, each), _ -> new ArrayList<>()).add(outcome.usage().cpuMicrosEach(outcome.steps()));
+        }
       }
     }
     common.print("");
     common.print("p50 and p99 are of whole workflows, from start to result at the client.");
+    if (rounds > 1) {
+      compare(chosen.getFirst(), cpuMicros);
+    }
     return 0;
+  }
+
+  private record Case(StepWorkflows.Kind kind, int concurrent) {}
+
+  /** Round by round, since the machine is not equally fast all the time. */
+  private void compare(StepWorkflows.Kind first, Map<Case, List<Double>> cpuMicros) {
+    cpuMicros.forEach(
+        (each, own) -> {
+          List<Double> base = Objects.requireNonNull(cpuMicros.get(new Case(first, each.concurrent())));
+          if (each.kind() != first) {
+            double[] ratios = IntStream.range(0, rounds).mapToDouble(round -> own.get(round) / base.get(round)).sorted().toArray();
+            double median = (ratios[(rounds - 1) / 2] + ratios[rounds / 2]) / 2;
+            common.print(
+                String.format(
+                    Locale.ROOT, "%s against %s, %d at a time: %.2f times the processor time (median; from %.2f to %.2f).",
+                    name(each.kind()), name(first), each.concurrent(), median, ratios[0], ratios[rounds - 1]));
+          }
+        });
+  }
+
+  private static String name(StepWorkflows.Kind kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
   }
 
   private StepWorkflows.Kind kind(String name) {
@@ -112,7 +154,7 @@ final class WorkflowsCommand implements Callable<Integer> {
       throws IOException {
     long done = outcome.steps();
     double perSecond = outcome.stepsPerSecond();
-    String name = kind.name().toLowerCase(Locale.ROOT);
+    String name = name(kind);
     common.print(
         table.row(
             name,

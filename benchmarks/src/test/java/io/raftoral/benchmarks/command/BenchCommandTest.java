@@ -132,7 +132,7 @@ class BenchCommandTest {
     assertThat(bench("memory", "--nodes", "1", "--open", "200", "--ended", "20", "--rehearse", "100")).as(err.toString()).isZero();
     assertThat(figures())
         .satisfiesExactly(
-            open -> assertThat(open.path("cold_start_ms").asLong()).isPositive(),
+            open -> assertThat(List.of(open.path("cold_start_ms").asLong(), open.path("node_start_ms").asLong())).allMatch(ms -> ms > 0),
             disk -> assertThat(disk.path("log_bytes_each").asDouble()).isGreaterThan(256));
   }
 

@@ -2,14 +2,23 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.driver.Group.ProposalListener;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.CommandCodec;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.time.Instant;
@@ -281,6 +290,52 @@ class EffectLimitsTest extends Scenarios {
     answer(three, "w1");
     assertThat(calls).hasSize(1);
     idle(three);
+  }
+
+  @Test
+  void whatMayHaveHappenedIsVerifiedThoughItsRunIsCancelledWhileItWaits() {
+    List<String> verified = new ArrayList<>();
+    EffectVerifier<String> verifier =
+        effect -> {
+          verified.add(effect.workflowId());
+          return new Verified.Happened<>("charged");
+        };
+    TestCluster three = cluster(false, 1, effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withVerify(verifier));
+    start(three, 1);
+    three.crash(1);
+    three.elect(2);
+    three.advance(1_000);
+
+    var _ = three.engine(2).requests().execute(new Request.Cancel("w1", "c", "enough", false));
+    three.advance(1_000);
+
+    assertThat(verified).containsExactly("w1");
+    assertThat(calls).hasSize(1);
+  }
+
+  @Test
+  void aQuestionThatIsRepeatedWhileTheQueueDrainsLeavesNoPlaceTaken() {
+    TestCluster three = cluster(false, 1, effect -> effect);
+    start(three, 2);
+    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
+    Command again = new Command.AskPlace(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.Ref(1, 1), "charge");
+    three.append(1, CommandCodec.encode(again), new Unheard());
+    three.settle();
+
+    answer(three, "w1");
+    three.advance(2_000);
+    answer(three, "w2");
+
+    assertThat(calls).hasSize(2);
+    idle(three);
+  }
+
+  private static final class Unheard implements ProposalListener {
+    @Override
+    public void appended(long term, long index) {}
+
+    @Override
+    public void refused(ProposalResult.Reason reason, long leader) {}
   }
 
   private static long asleep(TestCluster three) {

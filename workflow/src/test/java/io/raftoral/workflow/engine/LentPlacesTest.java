@@ -261,6 +261,33 @@ class LentPlacesTest extends Scenarios {
   }
 
   @Test
+  void whoeverIsCancelledWhileItsLastCallIsCommittedMakesNoFurtherOne() {
+    TestCluster three = cluster(false, QueueLimits.atMost(10));
+    start(three, "plain", 6);
+    three.advance(1_000);
+    var _ = three.engine(1).requests().execute(new Request.Cancel("plain1", "c", "enough", false));
+    three.runtime.pass(CALL_MS);
+    three.runtime.runUntilIdle();
+    assertThat(open).as("all wait for their outcomes, behind the cancellation").isEmpty();
+
+    assertThat(callsIn(three, A_WHILE_MS)).isNotEmpty().noneMatch(call -> call.workflowId().equals("plain1"));
+  }
+
+  @Test
+  void placesThatArePassedOnAreKeptForAsLongAsTheQueueSaysNow() {
+    TestCluster three = cluster(false, QueueLimits.atMost(6));
+    start(three, "plain", 6);
+    three.advance(1_000);
+    put(three, QueueLimits.atMost(6).withKeptFor(Duration.ofSeconds(6)));
+    three.advance(A_WHILE_MS);
+    three.crash(1);
+    three.elect(2);
+
+    assertThat(callsIn(three, 6_000)).isEmpty();
+    assertThat(callsIn(three, 4_000)).isNotEmpty();
+  }
+
+  @Test
   void aNodeThatIsAboutToCloseKeepsNoSparePlace() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);

@@ -445,6 +445,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       if (places.arePassedOn(entry)) {
         // Asking the group may go on beside that commit; a place that is there at once would be idle during it.
         branch.journal().outputCommit();
+        if (branch.scope().pendingCancel() != null) {
+          return cancelledInQueue();
+        }
       }
       Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, branch::wakeUp);
       try {
@@ -454,7 +457,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         return asked.isGiven()
             // Another process may have waited for it before.
             ? run(asked, context.services().clock().nowMs() - sinceMs)
-            : new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+            : cancelledInQueue();
       } catch (Incarnation.ThreadDiscarded discarded) {
         if (!begun) {
           asked.leave();
@@ -466,6 +469,15 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           asked.giveBack();
         }
       }
+    }
+
+    /** An attempt whose intent is recorded may have happened elsewhere: that is to be said first, and needs no place. */
+    private Outcome cancelledInQueue() {
+      if (!branch.journal().holdsIntent()) {
+        return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+      }
+      branch.journal().outputCommit();
+      return done(verified());
     }
 
     /**

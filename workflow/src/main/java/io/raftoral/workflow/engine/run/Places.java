@@ -370,7 +370,7 @@ public final class Places {
   }
 
   private synchronized void askLater(Asked place, long number) {
-    if (!stopped && place.number == number && asked.remove(number, place)) {
+    if (!stopped && !place.given && place.number == number && asked.remove(number, place)) {
       ask(place);
     }
   }

@@ -136,14 +136,14 @@ final class PlaceState {
   }
 
   void ask(Command.AskPlace a) {
+    if (isKnown(a.holder(), a.number())) {
+      return;
+    }
     byte[] ref = ref(a.holder(), a.number());
     LiveQueue queue = queues.find(a.entry().queue());
     Applied.@Nullable Reception refusal = queues.refusal(a.entry());
     if (queue == null || refusal != null) {
       writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, Lending.NOT));
-      return;
-    }
-    if (isKnown(a.holder(), a.number())) {
       return;
     }
     long ticket = queue.nextTicket();
@@ -163,7 +163,7 @@ final class PlaceState {
     queues.touch(queue);
   }
 
-  /** Whether a process has asked under this number, and not given it back. It is about to have it. */
+  /** Whether a process has asked under this number, and not given it back. */
   private boolean isKnown(Holder holder, long number) {
     Long before = highest.get(holder);
     if (before == null) {

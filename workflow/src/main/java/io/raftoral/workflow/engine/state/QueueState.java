@@ -126,6 +126,10 @@ final class QueueState {
       writer.events.add(new Applied.QueueDue(present.name, LiveQueue.NEVER));
     } else {
       boolean keys = present.limits().runningPerKey() != wanted.limits().runningPerKey();
+      if (!present.limits().keptFor().equals(wanted.limits().keptFor())) {
+        // A process hears of that when it asks.
+        lend(present, Lending.NOT);
+      }
       present.limits(wanted.limits());
       if (keys) {
         lines.unblock(present);
