@@ -156,7 +156,7 @@ class LentPlacesTest extends Scenarios {
     for (int limit : new int[] {3, 30}) {
       TestCluster three = cluster(true, QueueLimits.atMost(limit));
       start(three, "plain", 12);
-      three.advance(1_000);
+      three.advance(A_WHILE_MS);
       endsIdle(three);
 
       assertThat(most).isEqualTo(Math.min(limit, 12));
@@ -200,7 +200,7 @@ class LentPlacesTest extends Scenarios {
   void aLowerLimitHoldsOnceTheCallsUnderWayHaveEnded() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 8);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     put(three, QueueLimits.atMost(2));
     three.advance(CALL_MS);
     most = 0;
@@ -215,7 +215,7 @@ class LentPlacesTest extends Scenarios {
     for (Request.ChangeQueue.Kind kind : List.of(Request.ChangeQueue.Kind.PAUSE, Request.ChangeQueue.Kind.DRAIN, Request.ChangeQueue.Kind.DELETE)) {
       TestCluster three = cluster(false, QueueLimits.atMost(10));
       start(three, "plain", 6);
-      three.advance(1_000);
+      three.advance(A_WHILE_MS);
       ask(three, new Request.ChangeQueue(BANK, kind, "change"));
 
       assertThat(callsIn(three, 2_000)).as("%s", kind).isEmpty();
@@ -226,7 +226,7 @@ class LentPlacesTest extends Scenarios {
   void aRateThatIsAddedHoldsAtOnce() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     put(three, QueueLimits.atMost(10).withRate(10, Duration.ofSeconds(1)).withBurst(1));
 
     assertThat(callsIn(three, 1_000)).hasSizeBetween(9, 11);
@@ -250,7 +250,7 @@ class LentPlacesTest extends Scenarios {
   void whoeverWaitsForASparePlaceGetsItAtOnce() {
     TestCluster three = cluster(false, QueueLimits.atMost(6));
     start(three, "plain", 6);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     busy = false;
     three.advance(CALL_MS);
     assertThat(bank(three).running()).as("spare").isEqualTo(6);
@@ -264,7 +264,7 @@ class LentPlacesTest extends Scenarios {
   void whoeverIsCancelledWhileItsLastCallIsCommittedMakesNoFurtherOne() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     var _ = three.engine(1).requests().execute(new Request.Cancel("plain1", "c", "enough", false));
     three.runtime.pass(CALL_MS);
     three.runtime.runUntilIdle();
@@ -277,7 +277,7 @@ class LentPlacesTest extends Scenarios {
   void placesThatArePassedOnAreKeptForAsLongAsTheQueueSaysNow() {
     TestCluster three = cluster(false, QueueLimits.atMost(6));
     start(three, "plain", 6);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     put(three, QueueLimits.atMost(6).withKeptFor(Duration.ofSeconds(6)));
     three.advance(A_WHILE_MS);
     three.crash(1);
@@ -291,7 +291,7 @@ class LentPlacesTest extends Scenarios {
   void aNodeThatIsAboutToCloseKeepsNoSparePlace() {
     TestCluster three = cluster(false, QueueLimits.atMost(10));
     start(three, "plain", 6);
-    three.advance(1_000);
+    three.advance(A_WHILE_MS);
     busy = false;
     three.advance(CALL_MS);
     assertThat(open).isEmpty();
