@@ -55,12 +55,7 @@ class EffectLimitsTest extends Scenarios {
         type(
             (context, input) ->
                 options.apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK)).call());
-    TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(1_000);
+    TestCluster three = announced(shared, type);
     put(three, limit);
     return three;
   }

@@ -65,12 +65,7 @@ class LentPlacesTest extends Scenarios {
               }
               return made + " calls";
             });
-    TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(1_000);
+    TestCluster three = announced(shared, type);
     put(three, limits);
     return three;
   }

@@ -46,6 +46,17 @@ abstract class Scenarios {
     return three;
   }
 
+  /** Three nodes that have said what they can do, so that there may be queues and, if it is {@code shared}, owners. */
+  final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
+    TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
+    cluster.set(three);
+    three.elect(1);
+    three.settle();
+    three.announceAll();
+    three.advance(1_000);
+    return three;
+  }
+
   final TestCluster started(WorkflowCode<String, String> code) {
     TestCluster three = three(type(code), CHILD);
     three.submit("w", "w", "\"in\"");

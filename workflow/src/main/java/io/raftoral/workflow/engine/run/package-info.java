@@ -20,7 +20,7 @@
  *
  * <p>Other operations go the same way. {@code EffectCall}, {@code BranchWaits}, {@code SignalReception}, {@code Children} and
  * {@code ForkJoin} have what each of them does before. The body of a side effect begins in {@code EffectSlot}, when {@code
- * EffectGuard} lets it.
+ * EffectGuard} lets it; one with a limit gets its place from {@code Places} before.
  *
  * <p>Depends on the state package for what was applied, on the runtime for threads, and on payloads; never on the facade.
  */
