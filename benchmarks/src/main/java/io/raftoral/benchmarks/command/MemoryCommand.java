@@ -56,7 +56,7 @@ final class MemoryCommand implements Callable<Integer> {
 
   @Option(
       names = "--rehearse",
-      defaultValue = "20000",
+      defaultValue = "100000",
       description = "Workflows that are started before anything is measured (default: ${DEFAULT-VALUE}).")
   private int rehearsed;
 

@@ -158,12 +158,12 @@ public final class CommandRelay {
     }
 
     /** Looks whether these bytes are what became of it in the log. */
-    void compare(byte[] entry, List<ProposalListener> lost) {
-      boolean replaced = givenUp && Arrays.equals(nothing, entry);
+    void compare(byte[] entry, int from, int to, List<ProposalListener> lost) {
+      boolean replaced = givenUp && Arrays.equals(nothing, 0, nothing.length, entry, from, to);
       if (replaced) {
         lost.add(listener);
       }
-      applied = replaced || Arrays.equals(command, entry);
+      applied = replaced || Arrays.equals(command, 0, command.length, entry, from, to);
     }
 
     /** Rule <b>Now or never</b>. */
@@ -398,7 +398,7 @@ public final class CommandRelay {
               termBegan(entry.term(), lost);
             }
             if (entry instanceof Committed.Commands commands && !(sent.isEmpty() && underWay == null)) {
-              commands.commands().forEach(command -> applied(command, lost));
+              commands.read((bytes, at, length) -> applied(bytes, at, at + length, lost));
             }
             appliedIndex = entry.index();
           }
@@ -407,12 +407,12 @@ public final class CommandRelay {
     refuse(lost, Reason.NOT_LEADER);
   }
 
-  private void applied(byte[] command, List<ProposalListener> lost) {
+  private void applied(byte[] entry, int from, int to, List<ProposalListener> lost) {
     Iterator<Item> order = sent.iterator();
     while (order.hasNext()) {
       Item first = order.next();
       if (!first.returned) {
-        first.compare(command, lost);
+        first.compare(entry, from, to, lost);
         if (first.applied) {
           order.remove();
         }
@@ -422,7 +422,7 @@ public final class CommandRelay {
     if (underWay != null) {
       for (Item first : underWay.items) {
         if (!first.applied) {
-          first.compare(command, lost);
+          first.compare(entry, from, to, lost);
           return;
         }
       }

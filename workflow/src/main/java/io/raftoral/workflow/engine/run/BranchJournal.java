@@ -82,7 +82,7 @@ final class BranchJournal {
   private BranchHead head;
 
   /** The newest applied entries, up to the one before {@code head.next()}; the thread has not taken them yet. */
-  private final ArrayDeque<JournalEntry> tail = new ArrayDeque<>(1);
+  private List<JournalEntry> tail = List.of();
 
   private long tailBytes;
 
@@ -102,7 +102,7 @@ final class BranchJournal {
   /** When the oldest outcome was produced that is not confirmed, as {@link OutcomeOrder} knows it. */
   private long oldestUnconfirmed = OutcomeOrder.NONE;
 
-  private List<ByteString> gathered = new ArrayList<>();
+  private List<ByteString> gathered = List.of();
   private long gatheredFrom;
   private int gatheredBytes;
 
@@ -110,7 +110,7 @@ final class BranchJournal {
   private long gatheredSince = OutcomeOrder.NONE;
 
   /** Proposals of which it is not known yet what became of them, in the order of sending. */
-  private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(1);
+  private List<Proposal> inFlight = List.of();
 
   private int inFlightBytes;
 
@@ -411,13 +411,16 @@ final class BranchJournal {
     if (tail.size() + entries.size() > MAX_TAIL || bytes > MAX_TAIL_BYTES) {
       clearTail();
     } else {
+      if (tail.isEmpty()) {
+        tail = new ArrayList<>();
+      }
       tail.addAll(entries);
       tailBytes = bytes;
     }
   }
 
   private void clearTail() {
-    tail.clear();
+    tail = List.of();
     tailBytes = 0;
   }
 
@@ -455,6 +458,7 @@ final class BranchJournal {
     boolean may = mayAct();
     if (may && !hasActed()) {
       author = branch.incarnation().startActing();
+      inFlight = new ArrayList<>(1);
       base = position == 0 ? emptyBase : position;
       produced = position;
       confirmed = position;
@@ -499,6 +503,7 @@ final class BranchJournal {
   /** Takes the outcome of the next position; sends nothing yet. */
   void add(byte[] outcome) {
     if (gathered.isEmpty()) {
+      gathered = new ArrayList<>(1);
       gatheredFrom = produced + 1;
       gatheredSince = order().next();
     }
@@ -551,7 +556,7 @@ final class BranchJournal {
                 gatheredFrom,
                 gathered));
     Proposal proposal = new Proposal(command, gatheredFrom, gatheredBytes, gatheredSince);
-    gathered = new ArrayList<>();
+    gathered = List.of();
     gatheredBytes = 0;
     gatheredSince = OutcomeOrder.NONE;
     propose(proposal);
@@ -665,7 +670,7 @@ final class BranchJournal {
   /** Forgets what has not been sent, and what waits to be sent again. */
   void drop() {
     lingers = false;
-    gathered = new ArrayList<>();
+    gathered = List.of();
     gatheredBytes = 0;
     gatheredSince = OutcomeOrder.NONE;
     if (stalled) {
@@ -687,7 +692,7 @@ final class BranchJournal {
     }
     boolean passing =
         reason == ProposalResult.Reason.OVERLOADED || reason == ProposalResult.Reason.TRANSFERRING;
-    if (!passing || inFlight.size() != 1 || inFlight.peekFirst() != proposal) {
+    if (!passing || inFlight.size() != 1 || inFlight.getFirst() != proposal) {
       return false;
     }
     stalled = true;
@@ -698,7 +703,7 @@ final class BranchJournal {
 
   /** Sends a proposal again that was kept. */
   void resend(Proposal proposal) {
-    if (stalled && inFlight.peekFirst() == proposal) {
+    if (stalled && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
       stalled = false;
       services.proposer().proposeAsOwner(proposal.command.clone(), proposal);
     }

@@ -33,8 +33,8 @@ final class BranchScope {
   private final RunLimits limits;
   private final @Nullable BranchScope parent;
 
-  /** Also read by an effect of the branch that runs beside it, and by people who ask. */
-  final Map<String, Variable<?>> variables = new ConcurrentHashMap<>();
+  /** Also read by an effect of the branch that runs beside it, and by people who ask. No map before the first. */
+  private volatile Map<String, Variable<?>> variables = Map.of();
 
   /** By signal or update. Replaced whole, read by any thread. */
   private volatile Map<String, Handler> handlers = Map.of();
@@ -330,6 +330,14 @@ final class BranchScope {
   /** Which version of a change the run has, null if it was not asked for. */
   @Nullable Integer version(String change) {
     return versions.get(change);
+  }
+
+  /** The branch has declared a variable. */
+  void variable(String name, Variable<?> variable) {
+    if (variables.isEmpty()) {
+      variables = new ConcurrentHashMap<>();
+    }
+    variables.put(name, variable);
   }
 
   /** A variable of this branch or of one that has forked it. */

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,7 +54,13 @@ final class Incarnation {
   // Guarded by the run's lock.
   private int openSagas;
   private @Nullable OutcomeOrder order;
-  private final TreeMap<BranchPath, Branch> branches = new TreeMap<>();
+
+  /** Null until it is started. */
+  private @Nullable Branch main;
+
+  /** All its branches, from the first fork on. Most runs have none. */
+  private @Nullable TreeMap<BranchPath, Branch> forked;
+
   private @Nullable Author author;
 
   /** Signals that this incarnation has received; the state may not know yet. */
@@ -211,26 +218,30 @@ final class Incarnation {
 
   /** Starts the main branch. */
   void start() {
-    Branch main = begin(BranchPath.MAIN, null, 0);
+    main = begin(BranchPath.MAIN, null, 0);
     main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
   }
 
   /** Begins a branch. */
   Branch fork(BranchPath path, Branch parent, long emptyBase) {
     checkAlive();
-    return begin(path, parent, emptyBase);
+    if (forked == null) {
+      forked = new TreeMap<>();
+      forked.put(parent.path(), parent);
+    }
+    Branch branch = begin(path, parent, emptyBase);
+    forked.put(path, branch);
+    return branch;
   }
 
   private Branch begin(BranchPath path, @Nullable Branch parent, long emptyBase) {
-    Branch branch = new Branch(this, host, services, path, host.head(path), parent, emptyBase);
-    branches.put(path, branch);
-    return branch;
+    return new Branch(this, host, services, path, host.head(path), parent, emptyBase);
   }
 
   /** Branches that are over and joined need not be kept. */
   void forget(Branch branch) {
-    if (branch.isFinished() && branch.journal().resolved()) {
-      branches.remove(branch.path());
+    if (forked != null && branch.isFinished() && branch.journal().resolved()) {
+      forked.remove(branch.path());
     }
   }
 
@@ -265,12 +276,12 @@ final class Incarnation {
 
   /** A branch that has begun and is not forgotten, null if there is none. */
   @Nullable Branch branch(BranchPath path) {
-    return branches.get(path);
+    return forked != null ? forked.get(path) : path.equals(BranchPath.MAIN) ? main : null;
   }
 
   /** Its branches, the main one first; some may be over. */
   Collection<Branch> branches() {
-    return branches.values();
+    return forked != null ? forked.values() : main == null ? List.of() : List.of(main);
   }
 
   /** A branch is about to wait for a child. */
@@ -292,7 +303,7 @@ final class Incarnation {
   /** The run or some of its branches are to end: their effects in flight are interrupted, and every thread looks up. */
   void cancelRequested() {
     host.somethingChanged();
-    branches.values().forEach(branch -> branch.effects().cancel());
+    branches().forEach(branch -> branch.effects().cancel());
     wakeUp();
   }
 
@@ -306,7 +317,7 @@ final class Incarnation {
 
   /** What began at {@code position} was applied, accepted or not. */
   void applied(BranchPath path, long position) {
-    Branch branch = branches.get(path);
+    Branch branch = branch(path);
     if (branch != null) {
       branch.journal().applied(position);
     }
@@ -314,13 +325,13 @@ final class Incarnation {
 
   /** The state was replaced by a snapshot. */
   void restored() {
-    branches.forEach((path, branch) -> branch.journal().replaced(host.head(path)));
+    branches().forEach(branch -> branch.journal().replaced(host.head(branch.path())));
     wakeUp();
   }
 
   /** Wakes every thread that waits for something to change. */
   void wakeUp() {
-    branches.values().forEach(Branch::wakeUp);
+    branches().forEach(Branch::wakeUp);
   }
 
   /** The lease ended, or leadership is handed over, while an effect of this incarnation ran. */
@@ -334,14 +345,14 @@ final class Incarnation {
   void die(String why) {
     if (death == null) {
       death = why;
-      branches.values().forEach(Branch::die);
+      branches().forEach(Branch::die);
     }
   }
 
   /** Ends this incarnation because the node goes down. */
   void stop(boolean abandon) {
     if (abandon) {
-      branches.values().forEach(Branch::abandon);
+      branches().forEach(Branch::abandon);
     }
     die("the node was stopped");
   }
@@ -358,21 +369,21 @@ final class Incarnation {
 
   /** Whether it is known of every proposal what became of it. */
   boolean resolved() {
-    return branches.values().stream().allMatch(branch -> branch.journal().resolved());
+    return branches().stream().allMatch(branch -> branch.journal().resolved());
   }
 
   /** Whether an effect that runs at most once is under way, its outcome included. */
   boolean owesOutcome() {
-    return branches.values().stream().anyMatch(branch -> branch.effects().owesOutcome());
+    return branches().stream().anyMatch(branch -> branch.effects().owesOutcome());
   }
 
   /** Whether an effect of it would be lost or repeated if another process went on from the journals as they are. */
   boolean hasEffectUnderWay() {
-    return branches.values().stream().anyMatch(branch -> branch.effects().isUnderWay());
+    return branches().stream().anyMatch(branch -> branch.effects().isUnderWay());
   }
 
   /** Whether all that its threads do is wait for something to come. */
   boolean isIdle() {
-    return branches.values().stream().allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
+    return branches().stream().allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
   }
 }

@@ -161,7 +161,7 @@ record LiveRun(RunHost host, RunServices services, String node) {
       begins =
           main != null && main.incarnation().passed() == 0 && !main.isFinished() && main.busy() && !main.effects().occupiesThread();
     }
-    Variable<?> known = main == null ? null : main.scope().variables.get(variable);
+    Variable<?> known = main == null ? null : main.scope().variable(variable);
     if (known == null && begins) {
       throw unavailable("is just beginning");
     }

@@ -14,6 +14,7 @@ import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.RunInfo;
@@ -48,11 +49,12 @@ final class RunContext implements RunOfFormat {
   private final RunServices services;
   private final SignalReception signals;
   private final BranchWaits waits;
-  private final ForkJoin forks;
-  private final Children children;
   private final Payloads payloads;
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
+
+  /** Null until the code has to do with children. Guarded by the run's lock. */
+  private @Nullable Children children;
 
   RunContext(Incarnation incarnation, RunHost host, RunServices services) {
     this.incarnation = incarnation;
@@ -60,8 +62,6 @@ final class RunContext implements RunOfFormat {
     this.services = services;
     signals = new SignalReception(this);
     waits = new BranchWaits(this, signals);
-    forks = new ForkJoin(this, incarnation, host);
-    children = new Children(this);
     payloads = Payloads.of(info.format());
     counts = new RunCounts(info.origin().counts());
   }
@@ -109,7 +109,7 @@ final class RunContext implements RunOfFormat {
     Variable<?> known = branch.scope().variable(name);
     if (known == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
-      branch.scope().variables.put(name, variable);
+      branch.scope().variable(name, variable);
       if (branch.path().equals(BranchPath.MAIN)) {
         services.capabilities().types().declared(info, name, variable.written());
       }
@@ -244,39 +244,39 @@ final class RunContext implements RunOfFormat {
 
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
-    return forks.all(tasks, ForkJoin.MAX_BRANCHES);
+    return forks().all(tasks, ForkJoin.MAX_BRANCHES);
   }
 
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
-    return forks.all(tasks, atOnce);
+    return forks().all(tasks, atOnce);
   }
 
   @Override
   public <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks) {
-    return forks.one(Outcome.Join.ANY, tasks);
+    return forks().one(Outcome.Join.ANY, tasks);
   }
 
   @Override
   public <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks) {
-    return forks.one(Outcome.Join.RACE, tasks);
+    return forks().one(Outcome.Join.RACE, tasks);
   }
 
   @Override
   public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose) {
-    return children.start(type, id, input, onClose, null);
+    return children().start(type, id, input, onClose, null);
   }
 
   @Override
   public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
-    return children.start(type, id, input, onClose, queue);
+    return children().start(type, id, input, onClose, queue);
   }
 
   @Override
   public <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
-    return children.of(id, resultType.type());
+    return children().of(id, resultType.type());
   }
 
   @Override
@@ -420,6 +420,19 @@ final class RunContext implements RunOfFormat {
   }
 
   // -------------------------------------------------------------------------------------- for its parts
+
+  private ForkJoin forks() {
+    return new ForkJoin(this, incarnation, incarnation.host());
+  }
+
+  private Children children() {
+    try (ShortLock _ = incarnation.host().hold()) {
+      if (children == null) {
+        children = new Children(this);
+      }
+      return children;
+    }
+  }
 
   /** Its signals and updates. */
   SignalReception signals() {

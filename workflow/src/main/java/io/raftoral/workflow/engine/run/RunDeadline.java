@@ -42,7 +42,7 @@ final class RunDeadline {
 
   /** The run begins here, or this node became active. */
   void watch() {
-    if (info.origin().deadlineMs() != RunInfo.Origin.NO_DEADLINE && host.isActive() && !host.isOver()) {
+    if (host.isActive() && !host.isOver()) {
       unready = 0;
       watch(info.origin().deadlineMs());
     }

@@ -34,8 +34,10 @@ final class RunHost {
   private final SleepingRuns sleeping;
   private final Watchdog watchdog;
 
-  private final RunDeadline deadline;
   private final Watchdog.Blockage blockage;
+
+  /** Null if the run has none. */
+  private final @Nullable RunDeadline deadline;
 
   /** Where the main branch stands, as far as this object was told. Others are looked up when their threads begin. */
   private BranchHead head;
@@ -78,7 +80,7 @@ final class RunHost {
       Watchdog watchdog) {
     this.services = services;
     this.info = info;
-    deadline = new RunDeadline(this, services, info);
+    deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, info);
     blockage = watchdog.new Blockage(info);
     this.head = head.main();
     revision = head.revision();
@@ -132,6 +134,12 @@ final class RunHost {
       } else {
         spawn();
       }
+      watchDeadline();
+    }
+  }
+
+  private void watchDeadline() {
+    if (deadline != null) {
       deadline.watch();
     }
   }
@@ -184,7 +192,7 @@ final class RunHost {
     activeEpoch = epoch;
     rebuilds = 0;
     skipped = false;
-    deadline.watch();
+    watchDeadline();
     if (current != null) {
       current.wakeUp();
     } else {
@@ -469,7 +477,7 @@ final class RunHost {
 
   /** Whether a saga may be opened. */
   boolean allowsSaga() {
-    return deadline.allowsSaga();
+    return deadline == null || deadline.allowsSaga();
   }
 
   /** Ends the present incarnation and has another one built, in the same term if this node stays active. */

@@ -39,6 +39,9 @@ public final class Runs {
   /** How many waiting runs are told at a time that this node is active. Meanwhile a change of roles has to wait. */
   private static final int ACTIVATED_AT_ONCE = 500;
 
+  /** How many replicas the apply thread finds without a search. A power of two. */
+  private static final int RECENT = 4_096;
+
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final WorkflowTypes types;
@@ -46,6 +49,9 @@ public final class Runs {
 
   /** By number, so that walks have the same order everywhere. */
   private final ConcurrentSkipListMap<Long, RunHost> hosts = new ConcurrentSkipListMap<>();
+
+  /** Some of them by the last bits of their numbers: each step of a run looks for its replica twice. The apply thread's own. */
+  private final @Nullable RunHost[] recent = new RunHost[RECENT];
 
   /**
    * Runs that wait and have not heard yet that this node is active. Guarded by itself, together with their being told; the
@@ -104,7 +110,23 @@ public final class Runs {
   private void begin(RunInfo info, RunHead head) {
     RunHost host = new RunHost(services, info, head, new RunCode(services, info), services.ownership().epoch(info.ownerSlot()), sleeping, watchdog);
     hosts.put(info.run(), host);
+    recent[(int) info.run() & RECENT - 1] = host;
     host.begin();
+  }
+
+  private @Nullable RunHost applying(long run) {
+    int at = (int) run & RECENT - 1;
+    RunHost host = recent[at];
+    if (host == null || host.info().run() != run) {
+      host = hosts.get(run);
+      recent[at] = host;
+    }
+    return host;
+  }
+
+  private @Nullable RunHost forget(long run) {
+    recent[(int) run & RECENT - 1] = null;
+    return hosts.remove(run);
   }
 
   /** What a variable of an open run holds before it is assigned, as JSON; null if this node cannot tell. Any thread. */
@@ -150,27 +172,27 @@ public final class Runs {
         }
       }
       case Applied.Advanced advanced -> {
-        RunHost host = hosts.get(advanced.info().run());
+        RunHost host = applying(advanced.info().run());
         if (host != null) {
           host.advanced(advanced.branch(), advanced.author(), advanced.entries(), advanced.head());
         }
       }
       case Applied.IntentHeld held -> {
-        RunHost host = hosts.get(held.info().run());
+        RunHost host = applying(held.info().run());
         if (host != null) {
           host.intentHeld(held.branch(), held.author(), held.position());
         }
       }
       case Applied.Rejected rejected -> {
-        RunHost host = hosts.get(rejected.run());
+        RunHost host = applying(rejected.run());
         if (host != null) {
           host.rejected(rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
         }
       }
       case Applied.Rested rested -> {
-        RunHost host = hosts.get(rested.info().run());
+        RunHost host = applying(rested.info().run());
         if (host != null && host.rested()) {
-          hosts.remove(rested.info().run());
+          forget(rested.info().run());
         }
         sleeping.rested(rested.wakeMs());
       }
@@ -181,19 +203,19 @@ public final class Runs {
         }
       }
       case Applied.Changed changed -> {
-        RunHost host = hosts.get(changed.info().run());
+        RunHost host = applying(changed.info().run());
         if (host != null) {
           host.changed(changed.asks());
         }
       }
       case Applied.Reported reported -> {
-        RunHost host = hosts.get(reported.run());
+        RunHost host = applying(reported.run());
         if (host != null) {
           host.reported(reported.branch(), reported.atMs());
         }
       }
       case Applied.ChildOver over -> {
-        RunHost host = hosts.get(over.parent().run());
+        RunHost host = applying(over.parent().run());
         if (host != null) {
           host.childOver(over.child());
         }
@@ -216,7 +238,7 @@ public final class Runs {
       case Applied.PlacesLost lost -> services.places().applied(lost);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());
-        RunHost host = hosts.remove(ended.info().run());
+        RunHost host = forget(ended.info().run());
         if (host != null) {
           host.ended();
         }
@@ -228,7 +250,7 @@ public final class Runs {
   public void revisions(Map<Long, Long> revisions) {
     revisions.forEach(
         (run, revision) -> {
-          RunHost host = hosts.get(run);
+          RunHost host = applying(run);
           if (host != null) {
             host.revision(revision);
           }
@@ -319,7 +341,7 @@ public final class Runs {
         });
     before.forEach(
         (run, host) -> {
-          hosts.remove(run);
+          forget(run);
           host.removed();
         });
     services.places().restored();
