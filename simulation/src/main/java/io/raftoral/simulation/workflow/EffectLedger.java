@@ -162,6 +162,10 @@ final class EffectLedger {
     if (beside.size() > places && leasesHold) {
       cluster.violated(Invariant.QUEUES, call.node(), places + " effects at a time", "" + beside);
     }
+    List<String> keys = beside.stream().map(Call::context).filter(each -> QueueClient.hasKeys(each.workflowId())).map(EffectContext::effect).toList();
+    if (keys.stream().distinct().count() < keys.size() && places != Integer.MAX_VALUE && leasesHold) {
+      cluster.violated(Invariant.QUEUES, call.node(), "one effect of a key at a time", "" + beside);
+    }
   }
 
   /** How many effects have begun. */

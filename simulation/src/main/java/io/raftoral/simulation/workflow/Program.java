@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The language of random workflows: one letter an operation. A workflow interprets its input ({@link ProgramRun}), and
@@ -158,6 +160,11 @@ final class Program {
       text.append(operation(random, EFFECTS));
     }
     return text.toString();
+  }
+
+  /** One whose branches run side effects beside one another. */
+  static String drawCrowd(SimRandom random) {
+    return Stream.generate(() -> drawBusy(random, 3, 6)).limit(random.between(4, 8)).collect(Collectors.joining("|", "(", ")"));
   }
 
   private static String step(SimRandom random, int depth) {

@@ -6,6 +6,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.ReplicatedVar;
@@ -221,7 +222,7 @@ final class ProgramRun {
     long shown = seen;
     Effect<Long> effect = context.sideEffect(name, Long.class, call -> outside.call(call, name.equals("once"), mayFail, shown));
     if (QueueClient.isQueued(context.workflowId())) {
-      effect = effect.withLimit(QueueClient.PLACES);
+      effect = effect.withLimit(QueueEntry.in(QueueClient.PLACES).withKey(QueueClient.hasKeys(context.workflowId()) ? name : ""));
     }
     return step % 2 == 0 ? effect : effect.withRecordedInput(shown);
   }

@@ -48,6 +48,13 @@ final class QueueClient {
   private final int count;
   private final QueueLimits limits;
   private final int places;
+
+  /** Whether workflows have several branches, so that many side effects wait at a time. */
+  private final boolean crowded;
+
+  /** Whether some workflows {@linkplain #hasKeys give their side effects keys}. */
+  private final boolean keyed;
+
   private final List<QueueCheck.Entry> entries = new ArrayList<>();
   private int attempt;
   private int requests;
@@ -67,7 +74,10 @@ final class QueueClient {
     this.random = world.random("queue");
     this.count = count;
     QueueLimits some = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
-    this.places = random.pick(1, 2);
+    SimRandom effects = world.random("queue.effects");
+    this.crowded = effects.chance(0.4);
+    this.keyed = crowded && effects.chance(0.4);
+    this.places = random.pick(1, 2) + (keyed ? 1 : 0);
     this.limits = random.chance(0.3) ? some.withRate(10, Duration.ofSeconds(1)).withBurst(1) : some;
   }
 
@@ -76,8 +86,13 @@ final class QueueClient {
     return workflowId.startsWith("q");
   }
 
+  /** Whether the side effects of such a workflow have their names for keys, of each of which one may run at a time. */
+  static boolean hasKeys(String workflowId) {
+    return workflowId.startsWith("qk");
+  }
+
   void start(long withinNanos) {
-    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> put(PLACES, QueueLimits.atMost(places), () -> {
+    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> put(PLACES, QueueLimits.atMost(places).withRunningPerKey(1), () -> {
       ledger.places(places);
       put(limits, () -> {
         there = true;
@@ -177,10 +192,11 @@ final class QueueClient {
   }
 
   private void enter() {
-    String id = "q" + (entries.size() + 1);
+    String id = (keyed && entries.size() % 3 < 2 ? "qk" : "q") + (entries.size() + 1);
     String key = random.pick("", "a", "a", "b");
     // From its first side effect to its last a workflow is seen: with one alone, hardly any is beside another.
-    String program = random.chance(0.3) ? Program.drawPlain(random, MAX_OPERATIONS) : Program.drawBusy(random, 2, 4);
+    String program =
+        crowded ? Program.drawCrowd(random) : random.chance(0.3) ? Program.drawPlain(random, MAX_OPERATIONS) : Program.drawBusy(random, 2, 4);
     Request.Start start =
         new Request.Start(
             Program.TYPE, 0, id, ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8), Request.Start.NO_TIMEOUT, Map.of(Program.HEADER, id));

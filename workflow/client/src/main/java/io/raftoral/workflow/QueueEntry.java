@@ -71,8 +71,17 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
 
   private static void check(String what, String text, int max) {
     int bytes = text.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > max || !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+    if (bytes > max || hasHalfOfAPair(text)) {
       throw new ConfigurationException(what + " is text of at most " + max + " bytes of UTF-8, but this one has " + bytes);
     }
+  }
+
+  private static boolean hasHalfOfAPair(String text) {
+    for (int at = 0; at < text.length(); at++) {
+      if (Character.isSurrogate(text.charAt(at))) {
+        return !StandardCharsets.UTF_8.newEncoder().canEncode(text);
+      }
+    }
+    return false;
   }
 }

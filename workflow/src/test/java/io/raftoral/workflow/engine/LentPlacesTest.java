@@ -7,6 +7,7 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.QueuePlace;
+import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -14,9 +15,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Under load side effects pass their places on to one another: that spares commands, and takes nothing from the limit. */
 class LentPlacesTest extends Scenarios {
@@ -31,6 +38,9 @@ class LentPlacesTest extends Scenarios {
   /** How long the bank takes for a call. */
   private static final long CALL_MS = 10;
 
+  /** So many workflows keep a queue full. */
+  private static final int MANY = 36;
+
   private final List<EffectContext> calls = new ArrayList<>();
   private final Set<EffectContext> open = new HashSet<>();
   private int most;
@@ -38,6 +48,8 @@ class LentPlacesTest extends Scenarios {
 
   /** Whether workflows go on to their next call. */
   private boolean busy;
+
+  private LongSupplier callMs = () -> CALL_MS;
 
   /** Whether the bank answers nothing. */
   private boolean hangs;
@@ -75,8 +87,9 @@ class LentPlacesTest extends Scenarios {
     calls.add(effect);
     open.add(effect);
     most = Math.max(most, open.size());
-    long untilMs = runtime.nowMs() + CALL_MS;
-    runtime.schedule(CALL_MS, runtime::wakeAll);
+    long takesMs = callMs.getAsLong();
+    long untilMs = runtime.nowMs() + takesMs;
+    runtime.schedule(takesMs, runtime.current()::wake);
     while (hangs || runtime.nowMs() < untilMs) {
       runtime.block();
     }
@@ -129,8 +142,12 @@ class LentPlacesTest extends Scenarios {
     TestCluster three = cluster(false, limits);
     start(three, how, 6);
     three.advance(A_WHILE_MS);
+    return commandsOfACall(three);
+  }
+
+  private double commandsOfACall(TestCluster three) {
     long before = three.committedIndex();
-    int made = callsIn(three, 1_000).size();
+    int made = callsIn(three, 500).size();
     return (double) (three.committedIndex() - before) / made;
   }
 
@@ -138,6 +155,133 @@ class LentPlacesTest extends Scenarios {
   void aLimitThatIsNotReachedTakesFewCommands() {
     double free = commandsOfACall("free", QueueLimits.atMost(10));
     assertThat(commandsOfACall("plain", QueueLimits.atMost(10))).isBetween(free, free + 0.1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLimitThatIsReachedTakesFewCommandsAndAllItsPlacesAreUsed(boolean shared) {
+    TestCluster three = full(shared);
+    calls.clear();
+
+    assertThat(commandsOfACall(three)).isBetween(1.0, 1.5);
+    assertThat(calls).hasSize(most * (int) (500 / CALL_MS));
+    assertThat(most).isEqualTo(shared ? 9 : 3);
+    Map<String, Long> byWorkflow = calls.stream().collect(Collectors.groupingBy(EffectContext::workflowId, Collectors.counting()));
+    assertThat(byWorkflow.values()).hasSize(MANY).allMatch(made -> made >= calls.size() / MANY / 2);
+  }
+
+  /** Three places for each process that acts, and many that wait, most of whom have not asked. */
+  private TestCluster full(boolean shared) {
+    TestCluster three = cluster(shared, QueueLimits.atMost(shared ? 9 : 3));
+    start(three, "plain", MANY);
+    three.advance(A_WHILE_MS);
+    assertThat(bank(three).waiting()).isBetween(1L, MANY / 3L);
+    return three;
+  }
+
+  @Test
+  void thoseThatWereHeldBackAreShownWhenCallsHangAndGoOnAfterTheirSleep() {
+    TestCluster three = full(false);
+    hangs = true;
+    three.advance(A_WHILE_MS);
+    List<String> running = open.stream().map(EffectContext::workflowId).toList();
+    assertThat(bank(three).places()).extracting(QueuePlace::workflowId).containsExactlyInAnyOrderElementsOf(running);
+    assertThat(bank(three).waiting()).isEqualTo(MANY - 3);
+    assertThat(bank(three).waits()).extracting(QueueWait::workflowId).doesNotHaveDuplicates().doesNotContainAnyElementsOf(running);
+
+    three.advance(100_000);
+    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(MANY - 3);
+    hangs = false;
+    three.runtime.wakeAll();
+    assertThat(callsIn(three, A_WHILE_MS).stream().map(EffectContext::workflowId).distinct()).hasSize(MANY);
+    endsIdle(three);
+  }
+
+  @Test
+  void thoseThatWereHeldBackBeginAtOnceWhenTheLimitIsRaised() {
+    TestCluster three = full(false);
+    put(three, QueueLimits.atMost(100));
+
+    assertThat(open).hasSize(MANY);
+    endsIdle(three);
+  }
+
+  @Test
+  void thoseThatWereHeldBackWaitInAQueueThatIsPaused() {
+    TestCluster three = full(false);
+    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    assertThat(callsIn(three, 2 * CALL_MS)).isEmpty();
+    assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly((long) MANY, 0L);
+
+    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
+    assertThat(open).hasSize(3);
+    endsIdle(three);
+  }
+
+  @Test
+  void allThatAQueueShowsAsWaitingBeginWhenItDrains() {
+    TestCluster three = full(false);
+    long shown = bank(three).waiting();
+    hangs = true;
+    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
+    three.advance(A_WHILE_MS);
+    assertThat(bank(three).waits()).extracting(QueueWait::workflowId).doesNotContainAnyElementsOf(open.stream().map(EffectContext::workflowId).toList());
+    hangs = false;
+    three.runtime.wakeAll();
+
+    assertThat(callsIn(three, A_WHILE_MS)).hasSize((int) shown);
+  }
+
+  @Test
+  void thoseThatAreCancelledWhileHeldBackMakeNoCallAndHoldUpNobody() {
+    TestCluster three = full(false);
+    List<String> running = open.stream().map(EffectContext::workflowId).toList();
+    for (int run = 1; run <= MANY; run++) {
+      if (!running.contains("plain" + run)) {
+        ask(three, new Request.Cancel("plain" + run, "c" + run, "enough", false));
+      }
+    }
+
+    assertThat(callsIn(three, 10 * CALL_MS)).extracting(EffectContext::workflowId).hasSize(30).isSubsetOf(running);
+    endsIdle(three);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void whateverAnOperatorDoesTheLimitHoldsIsUsedAndLeavesNobodyOut(long seed) {
+    Random random = new Random(seed);
+    callMs = () -> 1 + random.nextInt(random.nextInt(20) == 0 ? 40 : 12);
+    TestCluster three = cluster(seed % 2 == 0, QueueLimits.atMost(4));
+    start(three, "plain", MANY);
+    for (int times = 0; times < 8; times++) {
+      int limit = 1 + random.nextInt(8);
+      switch (random.nextInt(4)) {
+        case 0 -> ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause" + times));
+        case 1 -> put(three, QueueLimits.atMost(limit).withRate(100, Duration.ofSeconds(1)));
+        default -> {}
+      }
+      three.advance(random.nextInt(30));
+      put(three, QueueLimits.atMost(limit));
+      ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume" + times));
+      three.advance(BRIEF_MS);
+      most = 0;
+      for (int looks = 0; looks < 10; looks++) {
+        three.advance(1 + random.nextInt(20));
+        assertThat(open).hasSize(limit);
+      }
+      assertThat(most).isLessThanOrEqualTo(limit);
+    }
+    assertThat(calls.stream().map(EffectContext::workflowId).distinct()).hasSize(MANY);
+    put(three, QueueLimits.atMost(MANY));
+    endsIdle(three);
+  }
+
+  @Test
+  void anUrgentEffectDoesNotWaitForAParty() {
+    TestCluster three = full(false);
+    start(three, "urgent", 1);
+
+    assertThat(callsIn(three, BRIEF_MS)).anyMatch(call -> call.workflowId().equals("urgent1"));
   }
 
   @Test

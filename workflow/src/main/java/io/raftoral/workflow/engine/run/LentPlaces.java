@@ -5,7 +5,6 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.Lending;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * the while and one body has it at a time, so the limit holds as for any other.
  *
  * <p>How long a loan lasts is {@linkplain Lending the queue's word}. The process tells the group now and then who has the place, and gives
- * back those that it does not need.
+ * back those that it does not need. While the queue is full, most effects wait for them without asking: see {@link WaitingEffects}.
  *
  * <p>Places are known by the numbers that {@link Places} gives them, and guarded by its lock.
  */
@@ -32,6 +31,9 @@ final class LentPlaces {
   /** How long a loan lasts while others wait. Under load it takes about as long until the group knows that those of this process do not. */
   private static final long BRIEF_NANOS = 25_000_000;
 
+  /** How long it lasts at most if the place has not served a {@linkplain WaitingEffects party} by then. */
+  private static final long PARTY_NANOS = 250_000_000;
+
   /** How often the group is told who has a place. */
   private static final long REPORT_NANOS = 250_000_000;
 
@@ -42,10 +44,7 @@ final class LentPlaces {
   private static final long BUSY_NANOS = 100_000_000;
 
   /** What is left to {@link Places}. */
-  interface Borrower {
-    /** Whether an effect that has asked under this number still waits. */
-    boolean waits(long number);
-
+  interface Borrower extends WaitingEffects.Effects {
     /** Tells the group which effect has a place, and how often it was passed on. */
     void report(long number, Command.Ref run, String effect, long passes);
 
@@ -56,7 +55,7 @@ final class LentPlaces {
   private final EngineRuntime runtime;
   private final Borrower borrower;
   private final int busyEffects;
-  private final Map<QueueEntry, Line> lines = new HashMap<>();
+  private final Map<QueueEntry, Line> lines = new LinkedHashMap<>();
   private final Map<Long, Loan> loans = new LinkedHashMap<>();
   private boolean closed;
 
@@ -68,14 +67,17 @@ final class LentPlaces {
   }
 
   /** The effects of this process with one queue and priority, and without a key. */
-  private static final class Line {
-    /** Numbers under which effects have asked, oldest first. Some wait no more. */
-    final ArrayDeque<Long> asked = new ArrayDeque<>();
+  private final class Line {
+    final WaitingEffects waiting = new WaitingEffects(borrower);
 
     /** The one that was used last is at the end, so that those which are too many stay unused. */
     final ArrayDeque<Loan> spare = new ArrayDeque<>();
 
     final Set<Loan> loans = new LinkedHashSet<>();
+
+    /** Whether effects that come are held back: the queue has no room, or had none a moment ago, and its places serve parties. */
+    boolean isFull;
+
     long countedFromNanos;
     int effects;
     int effectsBefore;
@@ -84,13 +86,16 @@ final class LentPlaces {
   private static final class Loan {
     final Line line;
     final long number;
-    boolean brief;
-    long briefSinceNanos;
+    Lending lending = Lending.FREELY;
+
+    /** Since when others wait, and how often it had been passed on by then. */
+    long wantedNanos;
+
+    long wantedPasses;
     long passes;
-    long reportedPasses;
     long reportedNanos;
 
-    /** Who has had it last, unless that is the one who has asked for it. */
+    /** Who has had it last, unless the group knows that. */
     Command.@Nullable Ref run;
 
     String effect = "";
@@ -103,13 +108,17 @@ final class LentPlaces {
       reportedNanos = nowNanos;
     }
 
-    void lasts(Lending lending, long nowNanos) {
-      briefSinceNanos = brief ? briefSinceNanos : nowNanos;
-      brief = lending == Lending.BRIEFLY;
+    void lasts(Lending changed, long nowNanos) {
+      if (lending == Lending.FREELY) {
+        wantedNanos = nowNanos;
+        wantedPasses = passes;
+      }
+      lending = changed;
     }
 
     boolean isOver(long nowNanos) {
-      return brief && nowNanos - briefSinceNanos >= BRIEF_NANOS;
+      boolean serves = lending == Lending.TO_A_PARTY && !spare && passes - wantedPasses < WaitingEffects.PARTY - 1;
+      return lending != Lending.FREELY && nowNanos - wantedNanos >= (serves ? PARTY_NANOS : BRIEF_NANOS);
     }
   }
 
@@ -120,8 +129,8 @@ final class LentPlaces {
   }
 
   /** Whether there is anything to {@link #sweep}. */
-  boolean hasLoans() {
-    return !loans.isEmpty();
+  boolean needsSweep() {
+    return !loans.isEmpty() || lines.values().stream().anyMatch(line -> line.isFull || line.waiting.hidesAny());
   }
 
   /** An effect wants a place. Returns a spare one, which it has from now on, or {@link #NONE}. */
@@ -130,7 +139,7 @@ final class LentPlaces {
       return NONE;
     }
     long nowNanos = runtime.nanoTime();
-    Line line = lines.computeIfAbsent(entry, _ -> new Line());
+    Line line = line(entry);
     count(line, nowNanos);
     for (Loan loan = line.spare.pollLast(); loan != null; loan = line.spare.pollLast()) {
       if (!loan.isOver(nowNanos)) {
@@ -159,9 +168,42 @@ final class LentPlaces {
   /** An effect has asked the group under this number. */
   void asked(QueueEntry entry, long number) {
     if (entry.key().isEmpty()) {
-      Line line = lines.computeIfAbsent(entry, _ -> new Line());
-      var _ = firstWaiting(line);
-      line.asked.add(number);
+      line(entry).waiting.asked(number);
+    }
+  }
+
+  /** Whether an effect that has found no spare place is to be {@linkplain #holdBack held back}, and not to ask. */
+  boolean isFull(QueueEntry entry) {
+    Line line = lines.get(entry);
+    return line != null && line.isFull;
+  }
+
+  /** An effect waits under this number, and has not asked. */
+  void holdBack(QueueEntry entry, long number) {
+    line(entry).waiting.holdBack(number, runtime.nanoTime());
+  }
+
+  /** The {@linkplain #firstWaiting first} effect does not wait for the answer to its question any more. Returns whether another one does. */
+  boolean bequeaths(QueueEntry entry, long question) {
+    return line(entry).waiting.bequeaths(question);
+  }
+
+  private Line line(QueueEntry entry) {
+    return lines.computeIfAbsent(entry, _ -> new Line());
+  }
+
+  /** The queue lends its places so to the effects of a line. */
+  private static void lends(Line line, Lending lending) {
+    switch (lending) {
+      case TO_A_PARTY -> {
+        line.isFull |= !line.loans.isEmpty();
+        line.waiting.askIfTooFew();
+      }
+      case FREELY -> line.isFull = line.waiting.askMore();
+      case BRIEFLY, NOT -> {
+        line.isFull = false;
+        line.waiting.askAll();
+      }
     }
   }
 
@@ -169,26 +211,46 @@ final class LentPlaces {
   void given(QueueEntry entry, long number, Lending lending) {
     Line line = lines.get(entry);
     long nowNanos = runtime.nanoTime();
-    if (lending != Lending.NOT && !closed && line != null && isBusy(line, nowNanos) && !loans.containsKey(number)) {
+    if (line == null || loans.containsKey(number)) {
+      return;
+    }
+    boolean lent = lending != Lending.NOT && !closed && isBusy(line, nowNanos);
+    if (lent) {
       Loan loan = new Loan(line, number, nowNanos);
       loan.lasts(lending, nowNanos);
       loans.put(number, loan);
       line.loans.add(loan);
+    }
+    lends(line, lent ? lending : Lending.NOT);
+  }
+
+  /** A place was given to the heir of a question, of whom the group does not know. */
+  void givenTo(long number, Command.Ref run, String effect) {
+    Loan loan = loans.get(number);
+    if (loan == null) {
+      borrower.report(number, run, effect, 0);
+    } else {
+      loan.run = run;
+      loan.effect = effect;
     }
   }
 
   /** A queue lends its places otherwise. Whoever has begun to wait for a spare one is not of this process, and gets it. */
   void changed(String queue, Lending lending) {
     long nowNanos = runtime.nanoTime();
-    for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && !loans.isEmpty(); priority++) {
+    for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && !lines.isEmpty(); priority++) {
       Line line = lines.get(QueueEntry.in(queue).withPriority(priority));
-      for (Loan loan : line == null ? List.<Loan>of() : List.copyOf(line.loans)) {
-        if (lending == Lending.NOT || (lending == Lending.BRIEFLY && loan.spare)) {
+      if (line == null) {
+        continue;
+      }
+      for (Loan loan : List.copyOf(line.loans)) {
+        if (lending == Lending.NOT || (lending != Lending.FREELY && loan.spare)) {
           end(loan);
         } else {
           loan.lasts(lending, nowNanos);
         }
       }
+      lends(line, lending);
     }
   }
 
@@ -201,14 +263,7 @@ final class LentPlaces {
   /** The number of the effect that is next to have such a place, or {@link #NONE}. */
   long firstWaiting(QueueEntry entry) {
     Line line = lines.get(entry);
-    return line == null ? NONE : firstWaiting(line);
-  }
-
-  private long firstWaiting(Line line) {
-    while (!line.asked.isEmpty() && !borrower.waits(line.asked.getFirst())) {
-      line.asked.removeFirst();
-    }
-    return line.asked.isEmpty() ? NONE : line.asked.getFirst();
+    return line == null ? NONE : line.waiting.first();
   }
 
   /** Another effect has a place that {@linkplain #mayPass may be passed on}. */
@@ -251,12 +306,18 @@ final class LentPlaces {
       }
       loan.spareAtSweep = loan.spare;
     }
+    for (Line line : lines.values()) {
+      line.waiting.showOverdue(nowNanos);
+      if (!isBusy(line, nowNanos)) {
+        lends(line, Lending.NOT);
+      }
+    }
   }
 
   private void report(Loan loan) {
-    if (loan.run != null && loan.passes > loan.reportedPasses) {
-      loan.reportedPasses = loan.passes;
+    if (loan.run != null) {
       borrower.report(loan.number, loan.run, loan.effect, loan.passes);
+      loan.run = null;
     }
   }
 
@@ -279,21 +340,22 @@ final class LentPlaces {
     }
   }
 
-  /** No place that the process has now is passed on any more: the group may not count it. */
+  /** No place that the process has now is passed on any more: the group may not count it. Those that are held back are left to the caller. */
   void endAll() {
     List.copyOf(loans.values()).forEach(this::end);
+    lines.values().forEach(line -> line.isFull = false);
   }
 
   /** The same for good: what a process has when it ends is idle for long. */
   void close() {
     closed = true;
     endAll();
+    lines.values().forEach(line -> line.waiting.askAll());
   }
 
   /** Lets go of what is known about effects that wait no more, and queues that are not used. */
   void tidy() {
     long nowNanos = runtime.nanoTime();
-    lines.values().forEach(line -> line.asked.removeIf(number -> !borrower.waits(number)));
-    lines.values().removeIf(line -> line.loans.isEmpty() && line.asked.isEmpty() && !isBusy(line, nowNanos));
+    lines.values().removeIf(line -> line.waiting.tidy() && line.loans.isEmpty() && !isBusy(line, nowNanos));
   }
 }

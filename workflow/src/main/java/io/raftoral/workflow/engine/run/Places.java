@@ -18,9 +18,10 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -62,8 +63,8 @@ public final class Places {
 
   // Guarded by this.
 
-  /** What was asked for and not given back, by number. */
-  private final Map<Long, Asked> asked = new TreeMap<>();
+  /** The places that effects have or wait for, by number. */
+  private final Map<Long, Asked> asked = new LinkedHashMap<>();
 
   /** The same by where in its run the effect is, as long as its body has not begun. */
   private final Map<Seat, Asked> seats = new HashMap<>();
@@ -102,6 +103,13 @@ public final class Places {
   /** Where an effect is in its run. */
   private record Seat(long run, BranchPath branch, long position) {}
 
+  /** Under which question the group knows an effect that waits: see {@link WaitingEffects}. */
+  private enum Question {
+    NONE,
+    INHERITED,
+    OWN
+  }
+
   /** A place that is asked for. */
   final class Asked {
     private final QueueEntry entry;
@@ -116,6 +124,8 @@ public final class Places {
 
     /** Whether the queue has not taken it, and is to be asked again. */
     private boolean refused;
+
+    private Question question = Question.NONE;
 
     /** Whether its run may be put to sleep until the group gives the place: then none is passed to it. */
     private boolean maySleep;
@@ -156,9 +166,16 @@ public final class Places {
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
     boolean isToCome(List<Long> numbers) {
       synchronized (Places.this) {
+        if (isHeldBack()) {
+          askAgain(this);
+        }
         maySleep = true;
         return !given && !refused && numbers.add(number);
       }
+    }
+
+    private boolean isHeldBack() {
+      return !given && question == Question.NONE;
     }
 
     /** The body begins. */
@@ -234,7 +251,9 @@ public final class Places {
           return;
         }
         asked.remove(next.number);
-        Places.this.giveBack(next.number);
+        if (!next.isHeldBack() && !lent.bequeaths(entry, next.number)) {
+          Places.this.giveBack(next.number);
+        }
         lent.pass(number, next.run, next.effect);
         next.has(number);
       }
@@ -253,7 +272,9 @@ public final class Places {
       synchronized (Places.this) {
         if (!left.getOrDefault(run.run(), List.of()).contains(this) && asked.remove(number, this)) {
           seats.remove(seat, this);
-          Places.this.giveBack(number);
+          if (!isHeldBack()) {
+            Places.this.giveBack(number);
+          }
         }
       }
     }
@@ -274,16 +295,21 @@ public final class Places {
         place.number = before.number;
         place.sinceMs = before.sinceMs;
         place.given = before.given;
+        place.question = before.question;
         place.maySleep = before.maySleep;
       } else {
         if (before != null) {
           before.giveBack();
         }
         long spare = lent.take(entry, place.run, effect);
-        if (spare == LentPlaces.NONE) {
-          ask(place);
-        } else {
+        if (spare != LentPlaces.NONE) {
           place.has(spare);
+        } else if (lent.isFull(entry)) {
+          place.number = ++numbers;
+          asked.put(place.number, place);
+          lent.holdBack(entry, place.number);
+        } else {
+          ask(place);
         }
       }
     }
@@ -347,6 +373,7 @@ public final class Places {
   private void ask(Asked place) {
     place.number = ++numbers;
     place.refused = false;
+    place.question = Question.OWN;
     asked.put(place.number, place);
     if (capabilities.format() < Format.THIRD) {
       refused(place, "a member of the cluster runs a release that knows no queues");
@@ -378,8 +405,10 @@ public final class Places {
   /** Asks once more for what the group does not know of. The first question may still be under way. */
   private void askAgain(Asked place) {
     if (!stopped && asked.remove(place.number, place)) {
+      if (!place.isHeldBack()) {
+        giveBack(place.number);
+      }
       place.given = false;
-      giveBack(place.number);
       ask(place);
     }
   }
@@ -441,7 +470,7 @@ public final class Places {
   }
 
   private void sweepLater() {
-    if (!sweeping && !stopped && lent.hasLoans()) {
+    if (!sweeping && !stopped && lent.needsSweep()) {
       sweeping = true;
       runtime.schedule(LentPlaces.SWEEP_MS, this::sweep);
     }
@@ -458,6 +487,25 @@ public final class Places {
     public boolean waits(long number) {
       Asked place = asked.get(number);
       return place != null && !place.given;
+    }
+
+    @Override
+    public void ask(long number) {
+      askAgain(Objects.requireNonNull(asked.get(number)));
+    }
+
+    @Override
+    public void name(long question) {
+      Asked place = Objects.requireNonNull(asked.get(question));
+      report(question, place.run, place.effect, 0);
+    }
+
+    @Override
+    public void inherit(long heir, long question) {
+      Asked place = Objects.requireNonNull(asked.remove(heir));
+      place.number = question;
+      place.question = Question.INHERITED;
+      asked.put(question, place);
     }
 
     @Override
@@ -493,6 +541,9 @@ public final class Places {
       }
       place.given = true;
       lent.given(place.entry, place.number, answer.lending());
+      if (place.question == Question.INHERITED) {
+        lent.givenTo(place.number, place.run, place.effect);
+      }
       sweepLater();
       if (left.getOrDefault(place.run.run(), List.of()).contains(place)) {
         // Its run was woken in this moment.

@@ -393,7 +393,7 @@ public final class Applier {
         && !writer.waits(run)
         && r.term() == epoch(run)
         && r.revision() == run.revision()
-        && queues.places().sleeps(r.holder(), r.places())) {
+        && queues.places().sleeps(run.info, r.holder(), r.places())) {
       writer.rest(run, r.wakeMs(), r.activities());
       queues.rests(run.info, r.wakeMs());
     }

@@ -357,7 +357,8 @@ public sealed interface Command {
   record ReturnPlace(long timeMs, Holder holder, long number) implements Command {}
 
   /**
-   * A process has passed a place that was lent to it from one of its effects to another, and this one has had it last.
+   * A process has passed a place that was lent to it from one of its effects to another, and this one has had it last. The same for a
+   * question that is not answered yet.
    *
    * @param passes how often that was done since the place was given
    */

@@ -115,6 +115,14 @@ final class IdFilter {
     changes[slot] = -MAX_IDS_OF_SLOT;
   }
 
+  /** The store has no id at all. */
+  void empty() {
+    short[] none = {};
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+      hashes.set(slot, none);
+    }
+  }
+
   /** Knows nothing from now on: the store is about to hold another state. */
   void clear() {
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {

@@ -6,6 +6,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue as the applier has it in memory: numbers and limits, and none of the runs that wait. What each number means stands with
+ * A queue as the applier has it in memory: numbers and limits, and of those that wait only the first turns and
+ * {@linkplain LiveKeys some keys}. What each number means stands with
  * {@code Queue} in {@code workflow.proto}. Confined to the apply thread.
  */
 final class LiveQueue {
@@ -35,6 +37,8 @@ final class LiveQueue {
   long begun;
   private long tickets;
   private long turns;
+  private long keyNumbers;
+  long namedKeys;
   private long firstTicket = 1;
   long purgedBefore;
   String purgedBy = "";
@@ -46,8 +50,13 @@ final class LiveQueue {
   /** How its places were lent after the last command. */
   Lending lent = Lending.NOT;
 
-  /** How many first turns of a priority are kept in memory, and first tickets of a line with its key. */
-  static final int MAX_KNOWN = 32;
+  /** How many first turns of a priority are kept in memory. */
+  static final int MAX_KNOWN = 256;
+
+  /** How many side effects have places, by key. Not stored: their places are, which are as few as bodies run. */
+  private final Map<String, Integer> effectsByKey = new HashMap<>();
+
+  private long effects;
 
   /**
    * The first turns of each priority with the keys whose they are, as far as they are known. Not stored, as the next field: a queue is
@@ -56,8 +65,11 @@ final class LiveQueue {
   private final List<TreeMap<Long, String>> firstTurns =
       Stream.generate(() -> new TreeMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
 
+  /** Its keys that {@linkplain LiveKeys have numbers}, by name. */
+  final Map<String, LiveKey> numberedKeys = new HashMap<>();
+
   /** Keys that the present batch has changed, by name. */
-  final Map<String, LiveKey> liveKeys = new LinkedHashMap<>();
+  final Map<String, LiveKey> changedKeys = new LinkedHashMap<>();
 
   /** Of each priority, the turns before this one are over or known. */
   private final long[] turnsFrom = new long[QueueEntry.LAST + 1];
@@ -81,6 +93,8 @@ final class LiveQueue {
     queue.begun = in.getBegun();
     queue.tickets = in.getTickets();
     queue.turns = in.getTurns();
+    queue.keyNumbers = in.getKeyNumbers();
+    queue.namedKeys = in.getNamedKeys();
     queue.firstTicket = in.getFirstTicket();
     queue.purgedBefore = in.getPurgedBefore();
     queue.purgedBy = in.getPurgedBy();
@@ -108,6 +122,8 @@ final class LiveQueue {
             .setBegun(begun)
             .setTickets(tickets)
             .setTurns(turns)
+            .setKeyNumbers(keyNumbers)
+            .setNamedKeys(namedKeys)
             .setFirstTicket(firstTicket)
             .setPurgedBefore(purgedBefore)
             .setPurgedBy(purgedBy)
@@ -170,12 +186,33 @@ final class LiveQueue {
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
       return Lending.NOT;
     }
-    return waiting == 0 ? Lending.FREELY : Lending.BRIEFLY;
+    return waiting == 0 ? Lending.FREELY : allReady() == 1 ? Lending.TO_A_PARTY : Lending.BRIEFLY;
   }
 
-  /** Whether another run of a key may begin that has so many. */
-  boolean admits(String key, int runningOfKey) {
-    return key.isEmpty() || limits.runningPerKey() == 0 || runningOfKey < limits.runningPerKey();
+  /** Whether one more may begin now, if its key lets it. */
+  boolean hasRoom(long nowMs) {
+    return !paused && !isFull() && purgedBefore == 0 && nextMs() <= nowMs;
+  }
+
+  /** Whether a key has a limit of its own. */
+  boolean isLimited(String key) {
+    return !key.isEmpty() && limits.runningPerKey() > 0;
+  }
+
+  /** Whether one more of a key may begin, of which so many runs have places beside its side effects. */
+  boolean admits(String key, int runsOfKey) {
+    return !isLimited(key) || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
+  }
+
+  /** So many more side effects of a key have places. */
+  void countEffects(String key, int more) {
+    effects += more;
+    effectsByKey.merge(key, more, (before, added) -> before + added == 0 ? null : before + added);
+  }
+
+  /** Whether any run has a place. */
+  boolean hasRuns() {
+    return running > effects;
   }
 
   /**
@@ -200,6 +237,11 @@ final class LiveQueue {
   /** The ticket of a run that is taken. */
   long nextTicket() {
     return ++tickets;
+  }
+
+  /** The number of a key that comes. */
+  long nextKeyNumber() {
+    return ++keyNumbers;
   }
 
   /** The ticket after the last one that was given. */
@@ -245,6 +287,24 @@ final class LiveQueue {
       turnsFrom[priority] = turn + 1;
     }
     return known.size() < MAX_KNOWN;
+  }
+
+  /** Whether any line waits for nothing but a place. */
+  boolean hasTurns() {
+    return allReady() > 0;
+  }
+
+  /** False if no line waits because its key has as many places as it may. */
+  boolean hasLinesWithoutTurns() {
+    return waiting > allReady();
+  }
+
+  private long allReady() {
+    long all = 0;
+    for (int count : ready) {
+      all += count;
+    }
+    return all;
   }
 
   int ready(int priority) {

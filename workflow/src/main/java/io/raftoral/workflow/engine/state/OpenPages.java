@@ -43,6 +43,12 @@ final class OpenPages {
     return open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, store.get(key)));
   }
 
+  /** The store has nothing on the page of a record: it need not be asked. */
+  void begins(byte[] recordKey) {
+    byte[] key = RecordPage.keyOf(recordKey);
+    open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, null));
+  }
+
   byte @Nullable [] get(byte[] recordKey) {
     return open(recordKey).page.get(recordKey);
   }

@@ -6,9 +6,7 @@ import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,17 +19,13 @@ final class PlaceState {
   private final StateWriter writer;
   private final QueueState queues;
   private final QueueLines lines;
-
-  /**
-   * Of processes that have asked for places, a number above which they have none. In memory alone: it spares looking for a question
-   * that is new, as nearly all are.
-   */
-  private final Map<Holder, Long> highest = new HashMap<>();
+  private final PlaceHolders holders;
 
   PlaceState(StateWriter writer, QueueState queues, QueueLines lines) {
     this.writer = writer;
     this.queues = queues;
     this.lines = lines;
+    holders = new PlaceHolders(writer);
   }
 
   /**
@@ -44,39 +38,19 @@ final class PlaceState {
 
   /** The store may hold another state. */
   void load() {
-    highest.clear();
+    holders.load();
+  }
+
+  /** Writes what the batch has changed. */
+  void write() {
+    holders.write();
   }
 
   // ------------------------------------------------------------------------------------------- processes
 
-  /**
-   * A process has so many places more, or waits for them, and is there.
-   *
-   * @param keptMs how long it may say nothing because of them
-   */
-  private void seen(Holder holder, int more, long keptMs) {
-    byte[] stored = writer.get(writer.keys.placesOf(holder));
-    WorkflowProto.PlaceHolder before =
-        stored == null ? WorkflowProto.PlaceHolder.newBuilder().setKeptMs(keptMs).build() : Stored.parse(WorkflowProto.PlaceHolder.parser(), stored);
-    put(holder, more + before.getAsked(), writer.clockMs(), Math.min(keptMs, before.getKeptMs()));
-  }
-
-  private void put(Holder holder, long asked, long seenMs, long keptMs) {
-    byte[] key = writer.keys.placesOf(holder);
-    if (asked == 0) {
-      writer.delete(key);
-      highest.remove(holder);
-      writer.events.add(new Applied.HolderSeen(holder, LiveQueue.NEVER, LiveQueue.NEVER));
-    } else {
-      writer.put(key, WorkflowProto.PlaceHolder.newBuilder().setAsked(asked).setSeenMs(seenMs).setKeptMs(keptMs).build().toByteArray());
-      writer.keep(key);
-      writer.events.add(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs));
-    }
-  }
-
   void keep(Command.KeepPlaces k) {
-    if (writer.get(writer.keys.placesOf(k.holder())) != null) {
-      seen(k.holder(), 0, LiveQueue.NEVER);
+    if (holders.find(k.holder()) != null) {
+      holders.seen(k.holder(), 0);
     } else {
       writer.events.add(new Applied.PlacesLost(k.holder()));
     }
@@ -88,13 +62,12 @@ final class PlaceState {
 
   /** A process has said nothing for long, unless it has since. */
   private void lose(Holder holder) {
-    byte[] stored = writer.get(writer.keys.placesOf(holder));
-    if (stored == null) {
+    PlaceHolders.Held held = holders.find(holder);
+    if (held == null) {
       return;
     }
-    WorkflowProto.PlaceHolder held = Stored.parse(WorkflowProto.PlaceHolder.parser(), stored);
-    long silentMs = writer.clockMs() - held.getSeenMs();
-    if (silentMs < held.getKeptMs()) {
+    long silentMs = writer.clockMs() - held.seenMs();
+    if (silentMs < held.keptMs()) {
       return;
     }
     List<byte[]> lost = new ArrayList<>();
@@ -114,7 +87,7 @@ final class PlaceState {
     for (byte[] place : lost) {
       release(ref(holder, QueueKeys.number(place)));
     }
-    put(holder, left[0], held.getSeenMs(), left[1]);
+    holders.left(holder, held, left[0], left[1]);
     if (!lost.isEmpty()) {
       writer.events.add(new Applied.PlacesLost(holder));
     }
@@ -136,49 +109,42 @@ final class PlaceState {
   }
 
   void ask(Command.AskPlace a) {
-    if (isKnown(a.holder(), a.number())) {
+    byte[] ref = ref(a.holder(), a.number());
+    byte[] key = key(ref);
+    long highest = holders.highest(a.holder());
+    if (a.number() <= highest && writer.get(key) != null) {
       return;
     }
-    byte[] ref = ref(a.holder(), a.number());
-    LiveQueue queue = queues.find(a.entry().queue());
-    Applied.@Nullable Reception refusal = queues.refusal(a.entry());
-    if (queue == null || refusal != null) {
+    QueueEntry entry = a.entry();
+    LiveQueue queue = queues.find(entry.queue());
+    if (queue == null || queues.refusal(entry) != null) {
       writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, Lending.NOT));
       return;
     }
-    long ticket = queue.nextTicket();
-    writer.putNew(
-        key(ref),
+    if (a.number() / RecordPage.SIZE > highest / RecordPage.SIZE) {
+      writer.beginsPage(key);
+      writer.beginsPage(queue.keys.place(ref));
+    }
+    holders.asked(a.holder(), a.number(), silenceMs(queue));
+    WorkflowProto.AskedPlace.Builder asked =
         WorkflowProto.AskedPlace.newBuilder()
-            .setEntry(QueueCodec.encode(a.entry()))
-            .setTicket(ticket)
+            .setEntry(QueueCodec.encode(entry))
             .setRun(WorkflowProto.RunRef.newBuilder().setRun(a.run().run()).setSlot(a.run().slot()))
             .setEffect(a.effect())
-            .setSinceMs(writer.clockMs())
-            .build()
-            .toByteArray());
-    seen(a.holder(), 1, silenceMs(queue));
-    lines.add(queue, a.entry(), ticket, ref);
-    queue.waitingEffects++;
+            .setSinceMs(writer.clockMs());
+    if (lines.beginsAtOnce(queue, entry.key())) {
+      give(queue, ref, asked, 0);
+    } else {
+      long ticket = queue.nextTicket();
+      writer.putNew(key, asked.setTicket(ticket).build().toByteArray());
+      lines.add(queue, entry, ticket, ref);
+      queue.waitingEffects++;
+    }
     queues.touch(queue);
   }
 
-  /** Whether a process has asked under this number, and not given it back. */
-  private boolean isKnown(Holder holder, long number) {
-    Long before = highest.get(holder);
-    if (before == null) {
-      long[] found = {0};
-      if (writer.get(writer.keys.placesOf(holder)) != null) {
-        writer.each(writer.keys.placesAskedBy(holder), (key, value) -> found[0] = Math.max(found[0], QueueKeys.number(key)));
-      }
-      before = found[0];
-    }
-    highest.put(holder, Math.max(before, number));
-    return number <= before && writer.get(writer.keys.placeAsked(holder, number)) != null;
-  }
-
   /** A run is to sleep until its effects have these places. Returns whether all of them are still to come. */
-  boolean sleeps(Holder holder, List<Long> numbers) {
+  boolean sleeps(RunInfo run, Holder holder, List<Long> numbers) {
     List<WorkflowProto.AskedPlace> waiting = new ArrayList<>();
     for (long number : numbers) {
       byte[] stored = writer.get(writer.keys.placeAsked(holder, number));
@@ -186,7 +152,8 @@ final class PlaceState {
       if (asked == null || asked.getGiven()) {
         return false;
       }
-      waiting.add(asked.toBuilder().setSleeps(true).build());
+      // Another run may have asked the question, and left it to this one.
+      waiting.add(asked.toBuilder().setSleeps(true).setRun(WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot())).build());
     }
     for (int i = 0; i < numbers.size(); i++) {
       writer.put(writer.keys.placeAsked(holder, numbers.get(i)), waiting.get(i).toByteArray());
@@ -205,39 +172,52 @@ final class PlaceState {
   /** It is an effect's turn. */
   void given(LiveQueue queue, QueueLines.Next next) {
     queue.waitingEffects--;
-    byte[] key = key(next.ref());
-    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), writer.present(key));
-    writer.put(key, asked.toBuilder().setGiven(true).build().toByteArray());
+    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), writer.present(key(next.ref())));
+    wake(asked);
+    give(queue, next.ref(), asked.toBuilder(), next.behind());
+  }
+
+  /** An effect has a place that the queue counts already; so many wait behind it in its line. */
+  private void give(LiveQueue queue, byte[] ref, WorkflowProto.AskedPlace.Builder asked, long behind) {
+    String key = asked.getEntry().getKey();
+    writer.put(key(ref), asked.setGiven(true).build().toByteArray());
     writer.putNew(
-        queue.keys.place(next.ref()),
+        queue.keys.place(ref),
         WorkflowProto.QueuePlace.newBuilder()
             .setRun(asked.getRun())
-            .setKey(next.key())
+            .setKey(key)
             .setSinceMs(writer.clockMs())
             .setEffect(asked.getEffect())
             .build()
             .toByteArray());
-    wake(asked);
     // Passing it on must not undo what keys and priorities have decided.
-    Lending lending = next.key().isEmpty() && next.behind() == queue.waiting ? queue.lending() : Lending.NOT;
-    writer.events.add(new Applied.PlaceGiven(holder(next.ref()), QueueKeys.number(next.ref()), true, lending));
+    Lending lending = key.isEmpty() && behind == queue.waiting ? queue.lending() : Lending.NOT;
+    writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), true, lending));
   }
 
-  /** Counts the effects that have had a place since, and shows the last one with it. */
+  /** Counts the effects that have had a place since, and shows the last one with it, or with the question if that is not answered yet. */
   void passed(Command.PassPlace p) {
     byte[] ref = ref(p.holder(), p.number());
     byte[] stored = writer.get(key(ref));
     WorkflowProto.AskedPlace asked = stored == null ? null : Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
+    WorkflowProto.RunRef run = WorkflowProto.RunRef.newBuilder().setRun(p.run().run()).setSlot(p.run().slot()).build();
+    if (asked != null && !asked.getGiven()) {
+      // News that comes late must not have another run woken than the one that sleeps.
+      if (!asked.getSleeps()) {
+        writer.put(key(ref), asked.toBuilder().setRun(run).setEffect(p.effect()).build().toByteArray());
+      }
+      return;
+    }
     LiveQueue queue = asked == null ? null : queues.find(asked.getEntry().getQueue());
     byte[] held = queue == null ? null : writer.get(queue.keys.place(ref));
-    if (asked == null || queue == null || held == null || p.passes() <= asked.getPasses()) {
+    if (asked == null || queue == null || held == null || p.passes() < asked.getPasses()) {
       return;
     }
     writer.put(key(ref), asked.toBuilder().setPasses(p.passes()).build().toByteArray());
     writer.put(
         queue.keys.place(ref),
         Stored.parse(WorkflowProto.QueuePlace.parser(), held).toBuilder()
-            .setRun(WorkflowProto.RunRef.newBuilder().setRun(p.run().run()).setSlot(p.run().slot()))
+            .setRun(run)
             .setSinceMs(writer.clockMs())
             .setEffect(p.effect())
             .build()
@@ -249,14 +229,14 @@ final class PlaceState {
   void giveBack(Command.ReturnPlace r) {
     byte[] ref = ref(r.holder(), r.number());
     if (release(ref)) {
-      seen(r.holder(), -1, LiveQueue.NEVER);
+      holders.seen(r.holder(), 1);
     }
   }
 
   /** An operator wants nobody to wait who does: the effect asks again. */
   void purged(byte[] ref) {
     if (release(ref)) {
-      seen(holder(ref), -1, LiveQueue.NEVER);
+      holders.seen(holder(ref), 1);
       writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false, Lending.NOT));
     }
   }
@@ -270,19 +250,22 @@ final class PlaceState {
     }
     writer.delete(key);
     WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
-    QueueEntry entry = QueueCodec.decode(asked.getEntry());
-    LiveQueue queue = queues.find(entry.queue());
+    WorkflowProto.QueueEntry entry = asked.getEntry();
+    LiveQueue queue = queues.find(entry.getQueue());
     if (queue == null) {
       return true;
     }
     if (!asked.getGiven()) {
       wake(asked);
-      lines.remove(queue, entry.key(), entry.priority(), asked.getTicket());
+      lines.remove(queue, entry.getKey(), entry.getPriority(), asked.getTicket());
       queue.waitingEffects--;
       queues.touch(queue);
-    } else if (writer.get(queue.keys.place(ref)) != null) {
-      writer.delete(queue.keys.place(ref));
-      lines.free(queue, entry.key());
+      return true;
+    }
+    byte[] place = queue.keys.place(ref);
+    if (writer.get(place) != null) {
+      writer.delete(place);
+      lines.freeOfEffect(queue, entry.getKey());
       queues.touch(queue);
     }
     return true;

@@ -9,14 +9,17 @@ import java.nio.charset.StandardCharsets;
  *
  * <pre>
  * 1 ticket:8                                 run:8 slot:2, or node:8 life:8 number:8: who waits, in the order of the log
- * 2 length:2 key priority:1 ticket:8         the same, line by line
+ * 2 length:2 key priority:1 ticket:8         the same, line by line, but for the first ones that their QueueKey names
  * 3 priority:1 turn:8                        a key: whose line it is whose turn that is
- * 4 key                                      QueueKey
- * 5 run:8, or node:8 life:8 number:8         QueuePlace, of a run or a side effect
- * 6 deduplication key                        run:8: who waits under it
+ * 4 key                                      QueueKey, of a key without a number
+ * 5 run:8                                    QueuePlace, of a run
+ * 6 node:8 life:8 number:8                   QueuePlace, of a side effect
+ * 7 deduplication key                        run:8: who waits under it
+ * 8 number:8                                 QueueKey, of a key that has one: see {@link LiveKeys}
  * </pre>
  *
- * <p>Tickets, places and the lines without a key are on {@link RecordPage}s. Of a key's line there would seldom be two records on one.
+ * <p>Tickets, turns, places, numbered keys and the lines without a key are on {@link RecordPage}s.
+ * Of a key's line there would seldom be two records on one.
  */
 final class QueueKeys {
   private static final byte TICKET = 1;
@@ -24,7 +27,12 @@ final class QueueKeys {
   private static final byte TURN = 3;
   private static final byte KEY = 4;
   private static final byte PLACE = 5;
-  private static final byte DUPLICATE = 6;
+  private static final byte EFFECT_PLACE = 6;
+  private static final byte DUPLICATE = 7;
+  private static final byte NUMBERED_KEY = 8;
+
+  /** How long the reference to a run is that waits. */
+  static final int RUN_REF_BYTES = Long.BYTES + Short.BYTES;
 
   private final byte[] prefix;
 
@@ -34,7 +42,16 @@ final class QueueKeys {
 
   /** Whether a key of a queue, whose prefix ends at {@code part}, is of a record on a page. */
   static boolean isPaged(byte[] key, int part) {
-    return key[part] == TICKET || key[part] == PLACE || key[part] == LINE && key[part + 1] == 0 && key[part + 2] == 0;
+    return switch (key[part]) {
+      case TICKET, TURN, PLACE, EFFECT_PLACE, NUMBERED_KEY -> true;
+      case LINE -> key[part + 1] == 0 && key[part + 2] == 0;
+      default -> false;
+    };
+  }
+
+  /** Whether it is a run that waits under a ticket, and no side effect. */
+  static boolean isRun(byte[] ref) {
+    return ref.length == RUN_REF_BYTES;
   }
 
   byte[] ticket(long ticket) {
@@ -67,7 +84,7 @@ final class QueueKeys {
     return new Range(turn(priority, from), turn(priority + 1, 0));
   }
 
-  /** The ticket or turn at the end of a key. */
+  /** The ticket, turn or other number at the end of a key. */
   static long number(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
@@ -77,15 +94,28 @@ final class QueueKeys {
     return part(KEY, bytes.length).put(bytes).array();
   }
 
+  byte[] key(long number) {
+    return part(NUMBERED_KEY, Long.BYTES).putLong(number).array();
+  }
+
+  Range numberedKeys() {
+    return new Range(key(0), key(-1));
+  }
+
   byte[] place(long run) {
     return part(PLACE, Long.BYTES).putLong(run).array();
   }
 
   /** The place of a side effect, which a process has asked for. */
   byte[] place(byte[] ref) {
-    return part(PLACE, ref.length).put(ref).array();
+    return part(EFFECT_PLACE, ref.length).put(ref).array();
   }
 
+  Range placesOfEffects() {
+    return new Range(place(new byte[3 * Long.BYTES]), part(DUPLICATE, 0).array());
+  }
+
+  /** Those of runs, and then those of side effects. */
   Range places() {
     return new Range(place(0), part(DUPLICATE, 0).array());
   }

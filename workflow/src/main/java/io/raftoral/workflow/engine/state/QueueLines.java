@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.proto.v1.WorkflowProto.QueueKey;
 import io.raftoral.workflow.QueueEntry;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashSet;
@@ -24,9 +23,11 @@ final class QueueLines {
   static final int FOR_THE_ELDEST = 10;
 
   private final StateWriter writer;
+  private final LiveKeys keys;
 
-  QueueLines(StateWriter writer) {
+  QueueLines(StateWriter writer, LiveKeys keys) {
     this.writer = writer;
+    this.keys = keys;
   }
 
   /**
@@ -38,35 +39,61 @@ final class QueueLines {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Next(byte[] ref, long ticket, String key, int priority, long behind) {}
 
+  /** Reads what is kept in memory of a queue beside its numbers. */
+  void load(LiveQueue queue) {
+    if (queue.running + queue.waiting > 0) {
+      keys.load(queue);
+    }
+    if (queue.running > 0) {
+      writer.each(queue.keys.placesOfEffects(), (key, value) -> queue.countEffects(Stored.parse(WorkflowProto.QueuePlace.parser(), value).getKey(), 1));
+    }
+  }
+
   // -------------------------------------------------------------------------------------------- to wait
 
   /** Somebody waits from now on. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
-    writer.putNew(queue.keys.ticket(ticket), ref);
-    writer.putNew(queue.keys.line(entry.key(), entry.priority(), ticket), ref);
-    LiveKey key = key(queue, entry.key());
+    putNumbered(queue.keys.ticket(ticket), ref);
+    LiveKey key = keys.get(queue, entry.key());
     LiveKey.Line line = key.line(entry.priority());
     if (line == null) {
       line = new LiveKey.Line(entry.priority(), ticket);
-      line.turn = queue.admits(entry.key(), key.running) ? turn(queue, entry.priority(), entry.key()) : 0;
+      line.turn = queue.admits(key.name, key.running) ? turn(queue, entry.priority(), entry.key()) : 0;
       key.lines.add(line);
     }
-    if (line.known.size() == line.waiting && line.waiting < LiveQueue.MAX_KNOWN) {
+    if (line.known.size() == line.waiting && line.waiting < LiveKey.MAX_KNOWN) {
       line.known.addLast(ticket);
+    } else if (line.recordsFrom == 0) {
+      line.recordsFrom = ticket;
+    }
+    if (line.hasRecord(ticket)) {
+      putNumbered(queue.keys.line(entry.key(), entry.priority(), ticket), ref);
     }
     line.waiting++;
     queue.waiting++;
+    keys.changed(queue, key);
+  }
+
+  /** Puts a record whose key ends with the highest ticket or turn so far. */
+  private void putNumbered(byte[] key, byte[] value) {
+    if (QueueKeys.number(key) % RecordPage.SIZE == 0 && KeyLayout.isPaged(key)) {
+      writer.beginsPage(key);
+    }
+    writer.putNew(key, value);
   }
 
   /** Somebody does not wait any more, and gets no place. */
   void remove(LiveQueue queue, String keyName, int priority, long ticket) {
-    LiveKey key = key(queue, keyName);
+    LiveKey key = keys.get(queue, keyName);
     remove(queue, key, Objects.requireNonNull(key.line(priority)), ticket);
+    keys.changed(queue, key);
   }
 
   private void remove(LiveQueue queue, LiveKey key, LiveKey.Line line, long ticket) {
     writer.delete(queue.keys.ticket(ticket));
-    writer.delete(queue.keys.line(key.name, line.priority, ticket));
+    if (line.hasRecord(ticket)) {
+      writer.delete(queue.keys.line(key.name, line.priority, ticket));
+    }
     queue.waiting--;
     if (ticket == queue.firstTicket()) {
       queue.firstTicket(queue.waiting == 0 ? queue.endOfTickets() : ticket + 1);
@@ -80,6 +107,21 @@ final class QueueLines {
   }
 
   // ------------------------------------------------------------------------------------------- to begin
+
+  /** Gives a side effect a place without a ticket, if its turn would come at once. Returns whether it has one. */
+  boolean beginsAtOnce(LiveQueue queue, String keyName) {
+    if (!queue.hasRoom(writer.clockMs()) || queue.hasTurns()) {
+      return false;
+    }
+    // Nobody waits with this key if that has room: their line would have a turn.
+    int runs = queue.isLimited(keyName) && queue.hasRuns() ? keys.get(queue, keyName).running : 0;
+    if (!queue.admits(keyName, runs)) {
+      return false;
+    }
+    queue.begins(writer.clockMs());
+    queue.countEffects(keyName, 1);
+    return true;
+  }
 
   /** The priority whose first turn is next; 0 if there is none. */
   int nextPriority(LiveQueue queue) {
@@ -112,7 +154,7 @@ final class QueueLines {
   private long firstTicket(LiveQueue queue, LiveKey key, LiveKey.Line line) {
     if (line.known.isEmpty() && line.waiting == queue.endOfTickets() - line.firstTicket) {
       // It has all tickets since its first, as the one line of a queue without keys has.
-      for (int i = 0; i < Math.min(line.waiting, LiveQueue.MAX_KNOWN); i++) {
+      for (int i = 0; i < Math.min(line.waiting, LiveKey.MAX_KNOWN); i++) {
         line.known.addLast(line.firstTicket + i);
       }
     } else if (line.known.isEmpty()) {
@@ -120,7 +162,7 @@ final class QueueLines {
           queue.keys.line(key.name, line.priority, line.firstTicket, queue.endOfTickets()),
           (at, value) -> {
             line.known.addLast(QueueKeys.number(at));
-            return line.known.size() < LiveQueue.MAX_KNOWN;
+            return line.known.size() < LiveKey.MAX_KNOWN;
           });
     }
     return line.known.getFirst();
@@ -129,13 +171,15 @@ final class QueueLines {
   /** The first one of the line whose turn is the first of a priority has its place from now on. */
   Next begin(LiveQueue queue, int priority) {
     SortedMap<Long, String> turns = firstTurns(queue, priority);
-    LiveKey key = key(queue, Objects.requireNonNull(turns.get(turns.firstKey())));
+    LiveKey key = keys.get(queue, Objects.requireNonNull(turns.get(turns.firstKey())));
     LiveKey.Line line = Objects.requireNonNull(key.line(priority));
     long ticket = firstTicket(queue, key, line);
     byte[] ref = writer.present(queue.keys.ticket(ticket));
     remove(queue, key, line, ticket);
     queue.begins(writer.clockMs());
-    if (!key.name.isEmpty()) {
+    if (!QueueKeys.isRun(ref)) {
+      queue.countEffects(key.name, 1);
+    } else if (!key.name.isEmpty()) {
       key.running++;
     }
     if (line.waiting > 0) {
@@ -146,11 +190,20 @@ final class QueueLines {
     return new Next(ref, ticket, key.name, priority, line.waiting);
   }
 
-  /** A place of a key is free. */
+  /** A side effect's place is free. */
+  void freeOfEffect(LiveQueue queue, String keyName) {
+    queue.running--;
+    queue.countEffects(keyName, -1);
+    if (queue.isLimited(keyName) && queue.hasLinesWithoutTurns()) {
+      follow(queue, keys.get(queue, keyName));
+    }
+  }
+
+  /** A run's place is free. */
   void free(LiveQueue queue, String keyName) {
     queue.running--;
     if (!keyName.isEmpty()) {
-      LiveKey key = key(queue, keyName);
+      LiveKey key = keys.get(queue, keyName);
       key.running--;
       follow(queue, key);
     }
@@ -159,7 +212,7 @@ final class QueueLines {
   /** Keys may have other numbers of places from now on: those that have some get their turns, or lose them. */
   void unblock(LiveQueue queue) {
     for (String name : holders(queue)) {
-      follow(queue, key(queue, name));
+      follow(queue, keys.get(queue, name));
     }
   }
 
@@ -175,7 +228,7 @@ final class QueueLines {
   /** A line goes to the end of those that wait for a place. */
   private long turn(LiveQueue queue, int priority, String key) {
     long turn = queue.addTurn(priority, key);
-    writer.putNew(queue.keys.turn(priority, turn), key.getBytes(StandardCharsets.UTF_8));
+    putNumbered(queue.keys.turn(priority, turn), key.getBytes(StandardCharsets.UTF_8));
     return turn;
   }
 
@@ -187,7 +240,7 @@ final class QueueLines {
     }
   }
 
-  /** Gives turns to the lines of a key, or takes them, as its limit says. */
+  /** Gives turns to the lines of a key that may have changed, or takes them, as its limit says. */
   private void follow(LiveQueue queue, LiveKey key) {
     boolean admits = queue.admits(key.name, key.running);
     for (LiveKey.Line line : key.lines) {
@@ -197,32 +250,6 @@ final class QueueLines {
         line.turn = turn(queue, line.priority, key.name);
       }
     }
-  }
-
-  // ---------------------------------------------------------------------------------------------- keys
-
-  /** What the queue has of a key, to be changed. */
-  private LiveKey key(LiveQueue queue, String name) {
-    LiveKey key = queue.liveKeys.get(name);
-    if (key == null) {
-      byte[] stored = writer.get(queue.keys.key(name));
-      key = stored == null ? new LiveKey(name) : LiveKey.decode(name, Stored.parse(QueueKey.parser(), stored));
-      queue.liveKeys.put(name, key);
-    }
-    return key;
-  }
-
-  /** Writes what the batch has changed of keys: a busy one changes with every run, and is written once. */
-  void write(LiveQueue queue) {
-    for (LiveKey key : queue.liveKeys.values()) {
-      if (!key.isOver()) {
-        byte[] stored = queue.keys.key(key.name);
-        writer.put(stored, key.encode().toByteArray());
-        writer.keep(stored);
-      } else if (key.stored) {
-        writer.delete(queue.keys.key(key.name));
-      }
-    }
-    queue.liveKeys.clear();
+    keys.changed(queue, key);
   }
 }

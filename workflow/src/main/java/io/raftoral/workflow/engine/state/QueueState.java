@@ -29,10 +29,9 @@ final class QueueState {
   /** How many runs begin, or are purged, in one command: it holds up all others. What is left follows at once with the next. */
   static final int MAX_AT_ONCE = 500;
 
-  private static final int RUN_REF_BYTES = Long.BYTES + Short.BYTES;
-
   private final StateWriter writer;
   private final Signals signals;
+  private final LiveKeys keys;
   private final QueueLines lines;
   private final PlaceState places;
   private final TreeMap<String, LiveQueue> queues = new TreeMap<>();
@@ -49,15 +48,18 @@ final class QueueState {
   QueueState(StateWriter writer, Signals signals) {
     this.writer = writer;
     this.signals = signals;
-    lines = new QueueLines(writer);
+    keys = new LiveKeys(writer);
+    lines = new QueueLines(writer, keys);
     places = new PlaceState(writer, this, lines);
   }
 
   /** Reads everything again that is kept in memory. */
   void load() {
     queues.clear();
+    keys.clear();
     places.load();
     writer.queues(queue -> queues.put(queue.getName(), LiveQueue.decode(queue, writer.keys.ofQueue(queue.getName()))));
+    queues.values().forEach(lines::load);
   }
 
   /** What side effects have of queues. */
@@ -83,11 +85,12 @@ final class QueueState {
   void write() {
     for (LiveQueue queue : changed) {
       if (queues.get(queue.name) == queue) {
-        lines.write(queue);
+        keys.write(queue);
         writer.put(writer.keys.queue(queue.name), queue.encode().toByteArray());
       }
     }
     changed.clear();
+    places.write();
   }
 
   /** More may begin. */
@@ -198,8 +201,7 @@ final class QueueState {
 
   /** Those that have places go on without them. */
   private void forget(LiveQueue queue) {
-    lines.write(queue);
-    lines.holders(queue).forEach(key -> writer.delete(queue.keys.key(key)));
+    lines.holders(queue).forEach(key -> keys.remove(queue, keys.get(queue, key)));
     List<byte[]> held = new ArrayList<>();
     writer.each(queue.keys.places(), (key, value) -> held.add(key));
     held.forEach(writer::delete);
@@ -258,7 +260,7 @@ final class QueueState {
   void enter(OpenRun run, RunInfo.Queued place) {
     QueueEntry entry = place.entry();
     LiveQueue queue = queue(entry);
-    byte[] ref = ByteBuffer.allocate(RUN_REF_BYTES).putLong(run.info.run()).putShort((short) run.info.slot()).array();
+    byte[] ref = ByteBuffer.allocate(QueueKeys.RUN_REF_BYTES).putLong(run.info.run()).putShort((short) run.info.slot()).array();
     lines.add(queue, entry, place.ticket(), ref);
     if (!entry.deduplicationKey().isEmpty()) {
       writer.put(queue.keys.duplicate(entry.deduplicationKey()), ref);
@@ -317,7 +319,7 @@ final class QueueState {
         return Math.max(nextMs, writer.clockMs());
       }
       QueueLines.Next next = lines.begin(queue, priority);
-      if (next.ref().length == RUN_REF_BYTES) {
+      if (QueueKeys.isRun(next.ref())) {
         begin(queue, next);
       } else {
         places.given(queue, next);
@@ -342,7 +344,7 @@ final class QueueState {
       return;
     }
     queue.firstTicket(first[0]);
-    if (ref[0].length == RUN_REF_BYTES) {
+    if (QueueKeys.isRun(ref[0])) {
       signals.stop(open(ref[0]), RunStatus.TERMINATED, "queue " + queue.name + " was purged");
       writer.takeEndedOfQueues().forEach(this::leave);
     } else {

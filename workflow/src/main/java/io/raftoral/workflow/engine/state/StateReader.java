@@ -660,7 +660,7 @@ public sealed class StateReader permits StateWriter {
     scan(
         keys.ofQueue(queue.getName()).tickets(queue.getFirstTicket()),
         (key, ref) -> {
-          QueueWait wait = ref.length == Long.BYTES + Short.BYTES ? runThatWaits(ref) : effectThatWaits(ref);
+          QueueWait wait = QueueKeys.isRun(ref) ? runThatWaits(ref) : effectThatWaits(ref);
           if (wait != null) {
             waits.add(wait);
           }

@@ -93,6 +93,9 @@ final class StateWriter extends StateReader {
     byte[] stored = store.get(keys.meta());
     meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
     owners = owners();
+    if (meta.nextRun() == Meta.EMPTY.nextRun()) {
+      ids.empty();
+    }
     written.forget();
     pages.forget();
     cached.clear();
@@ -150,6 +153,11 @@ final class StateWriter extends StateReader {
     if (KeyLayout.isPaged(key) || written.put(key, new Written(value, true)) != null) {
       put(key, value);
     }
+  }
+
+  /** Nothing was put on the {@link RecordPage} of this key yet, or all of it was deleted. That spares looking for it. */
+  void beginsPage(byte[] key) {
+    pages.begins(key);
   }
 
   /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges, or of pages. */

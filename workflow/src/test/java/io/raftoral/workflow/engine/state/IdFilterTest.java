@@ -64,6 +64,13 @@ class IdFilterTest {
   }
 
   @Test
+  void knowsAllIdsOfAStateThatBeginsEmptyWithoutReadingIt() {
+    filter.empty();
+    assertThat(doubted(newIds(100))).isZero();
+    assertThat(doubted(added(5, 1_000_000))).isEqualTo(5);
+  }
+
+  @Test
   void neverDeniesAnIdThatIsThere() {
     Random random = new Random(1);
     List<byte[]> there = new ArrayList<>();

@@ -90,7 +90,8 @@ class OpenPagesTest {
     QueueKeys ofLongName = keys.ofQueue("q".repeat(200));
     assertThat(List.of(queue.ticket(1), ofLongName.ticket(1), queue.line("", 5, 1), queue.place(1), keys.placeAsked(new Holder(1, 1), 1)))
         .allMatch(KeyLayout::isPaged);
-    assertThat(List.of(queue.line("ann", 5, 1), queue.key(""), queue.turn(5, 1), queue.duplicate("\0\0"), keys.queue("S"), keys.id("J"), keys.meta()))
+    assertThat(List.of(queue.turn(5, 1), queue.key(1), queue.place(new byte[3 * Long.BYTES]))).allMatch(KeyLayout::isPaged);
+    assertThat(List.of(queue.line("ann", 5, 1), queue.key(""), queue.duplicate("\0\0"), keys.queue("S"), keys.id("J"), keys.meta()))
         .noneMatch(KeyLayout::isPaged);
   }
 }
