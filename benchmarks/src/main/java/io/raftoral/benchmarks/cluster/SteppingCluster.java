@@ -2,6 +2,7 @@ package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.OtherJvm;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
 import java.io.BufferedReader;
@@ -65,20 +66,7 @@ public final class SteppingCluster implements AutoCloseable {
 
   private void start(int node, int workflows) throws IOException {
     List<String> command =
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx" + HEAP_MIB + "m",
-            "-XX:+UseSerialGC",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
-            "-cp",
-            System.getProperty("java.class.path"),
-            SteppingNode.class.getName(),
-            "n" + node,
-            peers,
-            directory.toString(),
-            policy.toString(),
-            "" + workflows);
+        OtherJvm.command(HEAP_MIB, SteppingNode.class, List.of("n" + node, peers, directory.toString(), policy.toString(), "" + workflows));
     Process process =
         new ProcessBuilder(network == null ? command : network.around(node, command))
             .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))

@@ -1,7 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.ClosedLoop;
-import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -17,9 +16,6 @@ public final class WorkflowLoad implements AutoCloseable {
 
   /** So long that a client that waits for a result does not miss it. */
   private static final Duration RETENTION = Duration.ofSeconds(20);
-
-  /** How many side effects with a limit may run: with 256 workflows most of them wait. */
-  private static final int LIMITED_AT_A_TIME = 100;
 
   private static final double FIRST_ENDS_SECONDS = 2;
 
@@ -41,10 +37,13 @@ public final class WorkflowLoad implements AutoCloseable {
    */
   public WorkflowLoad(
       int nodes, Path directory, StepWorkflows.Kind kind, int steps, int valueBytes, boolean keep) {
-    this(nodes, directory, new StepWorkflows(valueBytes).type(kind), steps, keep);
-    if (kind == StepWorkflows.Kind.LIMITED) {
-      cluster.putQueue(StepWorkflows.QUEUE, QueueLimits.atMost(LIMITED_AT_A_TIME));
-    }
+    this(nodes, directory, new StepWorkflows(valueBytes), kind, steps, keep);
+  }
+
+  /** Likewise, with these workflows. */
+  public WorkflowLoad(int nodes, Path directory, StepWorkflows workflows, StepWorkflows.Kind kind, int steps, boolean keep) {
+    this(nodes, directory, workflows.type(kind), steps, keep);
+    kind.limits().ifPresent(limits -> cluster.putQueue(StepWorkflows.QUEUE, limits));
   }
 
   /** Likewise, with workflows that take how many steps to make, each of which is one checkpoint. */

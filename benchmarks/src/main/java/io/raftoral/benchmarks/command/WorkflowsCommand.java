@@ -3,9 +3,11 @@ package io.raftoral.benchmarks.command;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.EchoService;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.benchmarks.load.StatusLine;
 import io.raftoral.benchmarks.load.TextTable;
+import io.raftoral.benchmarks.load.Usage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,8 +43,12 @@ final class WorkflowsCommand implements Callable<Integer> {
       split = ",",
       defaultValue = "assign,effect,mixed",
       description = "What a step is: assign (a replicated variable), effect (a side effect's outcome), mixed"
-          + " (3 assignments, 1 effect), limited (an effect that needs a place of a queue) (default: ${DEFAULT-VALUE}).")
+          + " (3 assignments, 1 effect); or an effect in a queue: limited (100 at a time), rated (a rate that is not reached), keyed (one"
+          + " at a time for each key), waiting (limited and keyed) (default: ${DEFAULT-VALUE}).")
   private List<String> kinds = List.of();
+
+  @Option(names = "--http", description = "Side effects call an HTTP service in another process, whose processor time is not counted.")
+  private boolean http;
 
   @Option(names = "--steps", defaultValue = "100", description = "Of each workflow (default: ${DEFAULT-VALUE}).")
   private int steps;
@@ -82,21 +88,36 @@ final class WorkflowsCommand implements Callable<Integer> {
         new TextTable(8, "kind", "workflows", "steps/s", "p50 ms", "p99 ms", "step p50 us", "CPU us/step", "cores",
             "alloc B/step");
     common.print(table.header());
-    StatusLine progress = common.progress();
-    if (prewarmSeconds > 0) {
-      progress.now("warming up for " + prewarmSeconds + " s");
-      StepWorkflows.Kind most = chosen.contains(StepWorkflows.Kind.LIMITED) ? StepWorkflows.Kind.LIMITED : StepWorkflows.Kind.MIXED;
-      measure(most, Math.min(256, Collections.max(concurrent)), prewarmSeconds, 0.1);
+    try (EchoService service = http ? EchoService.start() : null) {
+      StepWorkflows workflows = new StepWorkflows(valueBytes, service);
+      prewarm(workflows, chosen);
+      takeTurns(workflows, chosen, table);
     }
+    return 0;
+  }
+
+  private void prewarm(StepWorkflows workflows, List<StepWorkflows.Kind> chosen) throws IOException, InterruptedException {
+    if (prewarmSeconds > 0) {
+      common.progress().now("warming up for " + prewarmSeconds + " s");
+      // Mixed steps take all ways that there are without a queue.
+      List<StepWorkflows.Kind> warmed = chosen.stream().anyMatch(kind -> kind.limits().isPresent()) ? chosen : List.of(StepWorkflows.Kind.MIXED);
+      for (StepWorkflows.Kind kind : warmed) {
+        measure(workflows, kind, Math.min(256, Collections.max(concurrent)), (double) prewarmSeconds / warmed.size(), 0.1);
+      }
+    }
+  }
+
+  private void takeTurns(StepWorkflows workflows, List<StepWorkflows.Kind> chosen, TextTable table) throws IOException, InterruptedException {
+    StatusLine progress = common.progress();
     Map<Case, List<Double>> cpuMicros = new LinkedHashMap<>();
     for (int round = 0; round < rounds; round++) {
       for (StepWorkflows.Kind kind : chosen) {
         for (int each : concurrent) {
           progress.now(kind + ", " + each + " at a time: " + (warmSeconds + seconds) + " s");
-          ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds);
+          ClosedLoop.Outcome outcome = measure(workflows, kind, each, warmSeconds, seconds);
           progress.clear();
           report(table, kind, each, outcome);
-          cpuMicros.computeIfAbsent(new Case(kind, each), _ -> new ArrayList<>()).add(outcome.usage().cpuMicrosEach(outcome.steps()));
+          cpuMicros.computeIfAbsent(new Case(kind, each), _ -> new ArrayList<>()).add(outcome.usage().own().cpuMicrosEach(outcome.steps()));
         }
       }
     }
@@ -105,7 +126,6 @@ final class WorkflowsCommand implements Callable<Integer> {
     if (rounds > 1) {
       compare(chosen.getFirst(), cpuMicros);
     }
-    return 0;
   }
 
   private record Case(StepWorkflows.Kind kind, int concurrent) {}
@@ -136,15 +156,15 @@ final class WorkflowsCommand implements Callable<Integer> {
         return kind;
       }
     }
-    throw common.usage("--kind is assign, effect, mixed or limited, but is " + name);
+    throw common.usage("--kind is assign, effect, mixed, limited, rated, keyed or waiting, but is " + name);
   }
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */
-  private ClosedLoop.Outcome measure(StepWorkflows.Kind kind, int each, double warm, double measured)
+  private ClosedLoop.Outcome measure(StepWorkflows workflows, StepWorkflows.Kind kind, int each, double warm, double measured)
       throws IOException, InterruptedException {
     Path directory = common.newDirectory();
-    try (WorkflowLoad workflows = new WorkflowLoad(common.nodes(), directory, kind, steps, valueBytes, true)) {
-      return workflows.runLast(each, warm, measured);
+    try (WorkflowLoad load = new WorkflowLoad(common.nodes(), directory, workflows, kind, steps, true)) {
+      return load.runLast(each, warm, measured);
     } finally {
       ScratchDirectories.delete(directory);
     }
@@ -155,6 +175,7 @@ final class WorkflowsCommand implements Callable<Integer> {
     long done = outcome.steps();
     double perSecond = outcome.stepsPerSecond();
     String name = name(kind);
+    Usage usage = outcome.usage().own();
     common.print(
         table.row(
             name,
@@ -163,24 +184,25 @@ final class WorkflowsCommand implements Callable<Integer> {
             CommonOptions.tenths(outcome.micros(50) / 1e3),
             CommonOptions.tenths(outcome.micros(99) / 1e3),
             CommonOptions.tenths(outcome.micros(50) / steps),
-            CommonOptions.tenths(outcome.usage().cpuMicrosEach(done)),
-            CommonOptions.tenths(outcome.usage().cores()),
-            CommonOptions.count(outcome.usage().bytesEach(done))));
+            CommonOptions.tenths(usage.cpuMicrosEach(done)),
+            CommonOptions.tenths(usage.cores()),
+            CommonOptions.count(usage.bytesEach(done))));
     common.record(
         CommonOptions.figures("workflows")
             .put("nodes", common.nodes())
             .put("kind", name)
+            .put("http", http)
             .put("concurrent", each)
             .put("steps", steps)
             .put("value_bytes", valueBytes)
             .put("steps_per_s", perSecond)
             .put("workflow_p50_us", outcome.micros(50))
             .put("workflow_p99_us", outcome.micros(99))
-            .put("cpu_us_per_step", outcome.usage().cpuMicrosEach(done))
-            .put("cores_used", outcome.usage().cores())
-            .put("alloc_bytes_per_step", outcome.usage().bytesEach(done))
+            .put("cpu_us_per_step", usage.cpuMicrosEach(done))
+            .put("cores_used", usage.cores())
+            .put("alloc_bytes_per_step", usage.bytesEach(done))
             .put("workflows_ended", outcome.operations())
             .put("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
-            .put("secs", outcome.usage().seconds()));
+            .put("secs", usage.seconds()));
   }
 }

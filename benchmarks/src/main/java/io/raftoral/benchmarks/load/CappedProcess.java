@@ -3,9 +3,7 @@ package io.raftoral.benchmarks.load;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Another JVM with the classes of this one, in a {@link ProcessorShare} of its own. */
@@ -22,18 +20,7 @@ public final class CappedProcess implements AutoCloseable {
 
   /** Starts it without a cap; {@code name} tells it from the others of this process. */
   public static CappedProcess start(String name, Class<?> main, List<String> arguments, Redirect output) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx" + HEAP_MIB + "m",
-                "-XX:+UseSerialGC",
-                "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow",
-                "-cp",
-                System.getProperty("java.class.path"),
-                main.getName()));
-    command.addAll(arguments);
+    List<String> command = OtherJvm.command(HEAP_MIB, main, arguments);
     ProcessorShare share = ProcessorShare.of(name + "-" + ProcessHandle.current().pid());
     try {
       return new CappedProcess(share, new ProcessBuilder(share.around(command)).redirectErrorStream(true).redirectOutput(output).start());

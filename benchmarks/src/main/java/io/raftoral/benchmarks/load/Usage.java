@@ -17,11 +17,12 @@ import java.util.stream.Stream;
  *
  * @param nanos on a clock that only counts
  * @param cpuNanos processor time of all threads, in user and system mode
+ * @param ownCpuNanos the part of it that is not of other processes
  * @param machineNanos processor time of the whole machine, 0 where it is not known
  * @param allocatedBytes on the heap, by all threads
  * @param gcMillis spent in collections of garbage
  */
-public record Usage(long nanos, long cpuNanos, long machineNanos, long allocatedBytes, long gcMillis) {
+public record Usage(long nanos, long cpuNanos, long ownCpuNanos, long machineNanos, long allocatedBytes, long gcMillis) {
   private static final Path STAT = Path.of("/proc/stat");
 
   /** The unit of {@link #STAT} on every Linux there is. */
@@ -40,7 +41,8 @@ public record Usage(long nanos, long cpuNanos, long machineNanos, long allocated
 
   /** What was used up to now. */
   public static Usage now() {
-    long cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
+    long own = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
+    long cpu = own;
     try (Stream<ProcessHandle> children = ProcessHandle.current().descendants()) {
       cpu += children.mapToLong(Usage::cpuNanos).sum();
     }
@@ -49,7 +51,7 @@ public record Usage(long nanos, long cpuNanos, long machineNanos, long allocated
     for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       gc += Math.max(0, collector.getCollectionTime());
     }
-    return new Usage(System.nanoTime(), cpu, readMachineNanos(), bytes, gc);
+    return new Usage(System.nanoTime(), cpu, own, readMachineNanos(), bytes, gc);
   }
 
   /** Of a process, and where Linux tells, of its children that have ended: PostgreSQL has one for each connection. */
@@ -86,9 +88,15 @@ public record Usage(long nanos, long cpuNanos, long machineNanos, long allocated
     return new Usage(
         nanos - earlier.nanos,
         cpuNanos - earlier.cpuNanos,
+        ownCpuNanos - earlier.ownCpuNanos,
         machineNanos - earlier.machineNanos,
         allocatedBytes - earlier.allocatedBytes,
         gcMillis - earlier.gcMillis);
+  }
+
+  /** The same without the processes that this one has started: they count as others. */
+  public Usage own() {
+    return new Usage(nanos, ownCpuNanos, ownCpuNanos, machineNanos, allocatedBytes, gcMillis);
   }
 
   /** The time that it covers, in seconds. */

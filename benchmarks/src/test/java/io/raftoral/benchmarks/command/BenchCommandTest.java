@@ -108,6 +108,18 @@ class BenchCommandTest {
   }
 
   @Test
+  void effectsThatCallAServiceAreComparedInTurnsWithAndWithoutAQueue() throws IOException {
+    int code =
+        bench(
+            "workflows", "--concurrent", "2", "--kind", "effect,waiting", "--http", "--rounds", "2", "--steps", "5", "--seconds", "1",
+            "--warm", "0", "--prewarm", "1");
+    assertThat(code).as(err.toString()).isZero();
+    assertThat(figures()).extracting(each -> each.path("kind").asString()).containsExactly("effect", "waiting", "effect", "waiting");
+    assertThat(figures()).anySatisfy(each -> assertThat(each.path("workflows_ended").asLong()).isPositive());
+    assertThat(out.toString()).contains("waiting against effect, 2 at a time: ");
+  }
+
+  @Test
   void aWorkflowAloneIsMeasuredInSyncsAndRoundTripsAndOthersFromWhenTheyWereToBegin() throws IOException {
     int code = bench("latency", "--effects", "3", "--rate", "20", "--seconds", "1", "--warm", "1");
     assertThat(code).as(err.toString()).isZero();

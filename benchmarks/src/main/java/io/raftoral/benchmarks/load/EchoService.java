@@ -1,0 +1,76 @@
+package io.raftoral.benchmarks.load;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+
+/** Something for side effects to call: an HTTP service in another process that answers with what it is sent, and Java's client for it. */
+public final class EchoService implements AutoCloseable {
+  private static final int HEAP_MIB = 128;
+
+  /** As many as workflows may call at a time. */
+  private static final int MAX_CONNECTIONS = 10_000;
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  private final Process process;
+  private final URI address;
+  private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private EchoService(Process process, URI address) {
+    this.process = process;
+    this.address = address;
+  }
+
+  /** Starts it on a free port of this machine. It ends with this process at the latest. */
+  public static EchoService start() throws IOException {
+    Process process = new ProcessBuilder(OtherJvm.command(HEAP_MIB, EchoService.class, List.of())).redirectError(Redirect.INHERIT).start();
+    String port = process.inputReader().readLine();
+    if (port == null) {
+      throw new IOException("the service that side effects are to call did not start; it has said why above");
+    }
+    return new EchoService(process, URI.create("http://127.0.0.1:" + port + "/"));
+  }
+
+  /** Posts a text, and returns the answer. */
+  public String call(String text) throws IOException, InterruptedException {
+    HttpRequest request = HttpRequest.newBuilder(address).timeout(PATIENCE).POST(HttpRequest.BodyPublishers.ofString(text)).build();
+    return client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+  }
+
+  @Override
+  public void close() {
+    client.shutdownNow();
+    process.destroyForcibly().onExit().join();
+  }
+
+  /** Prints its port, and serves until its input ends. */
+  public static void main(String[] arguments) throws IOException {
+    System.setProperty("sun.net.httpserver.nodelay", "true");
+    System.setProperty("sun.net.httpserver.maxIdleConnections", String.valueOf(MAX_CONNECTIONS));
+    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), MAX_CONNECTIONS, "/", EchoService::echo);
+    server.start();
+    System.out.println(server.getAddress().getPort());
+    System.in.transferTo(OutputStream.nullOutputStream());
+    server.stop(0);
+  }
+
+  private static void echo(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      byte[] body = exchange.getRequestBody().readAllBytes();
+      exchange.sendResponseHeaders(HttpURLConnection.HTTP_OK, body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+}
