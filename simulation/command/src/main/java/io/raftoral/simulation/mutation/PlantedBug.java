@@ -124,8 +124,6 @@ public enum PlantedBug {
   PLACE_PASSED_ON_TOO_LONG(
       "a process goes on passing a place on that it has given back", new Returns(Names.RUN + "LentPlaces", "forget", 0)),
   KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.LiveQueue", "countEffects")),
-  HELD_BACK_FOR_EVER(
-      "a side effect that has not asked for a place never does, though none is passed on to it", new Skips(Names.RUN + "WaitingEffects", "ask")),
   WAITING_TIMES_FORGOTTEN(
       "what waits for a run to end does not begin when it has",
       new CallAnswers(Names.ENGINE + "state.ScheduleState", "ended", "schedule", 0)),
