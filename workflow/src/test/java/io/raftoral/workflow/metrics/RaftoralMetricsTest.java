@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.distribution.CountAtBucket;
+import io.micrometer.core.instrument.search.MeterNotFoundException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,7 +68,7 @@ class RaftoralMetricsTest {
   }
 
   private void awaitCount(int atLeast, String name, String... tags) {
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(timer(name, tags).count()).isGreaterThanOrEqualTo(atLeast));
+    awaitMeter().untilAsserted(() -> assertThat(timer(name, tags).count()).isGreaterThanOrEqualTo(atLeast));
   }
 
   @Test
@@ -89,6 +91,11 @@ class RaftoralMetricsTest {
     }
   }
 
+  /** Some meters are made when there is first something to count, which may be after the client has its answer. */
+  private static ConditionFactory awaitMeter() {
+    return await().atMost(PATIENCE).ignoreException(MeterNotFoundException.class);
+  }
+
   private double gauge(String name) {
     return registry.get(name).tag("queue", "q").gauge().value();
   }
@@ -100,15 +107,15 @@ class RaftoralMetricsTest {
       node.client().queues().put("q", QueueLimits.atMost(1));
       node.client().queues().pause("q");
       node.client().with(StartOptions.DEFAULT.withQueue("q")).start(order, "o-1", 0);
-      await().atMost(PATIENCE).until(() -> gauge("raftoral.queue.waiting") == 1);
-      await().atMost(PATIENCE).until(() -> gauge("raftoral.queue.oldest") > 0);
+      awaitMeter().until(() -> gauge("raftoral.queue.waiting") == 1);
+      awaitMeter().until(() -> gauge("raftoral.queue.oldest") > 0);
     }
     registry.clear();
     try (RaftoralNode node = measured()) {
       assertThat(gauge("raftoral.queue.waiting")).isEqualTo(1);
       node.client().queues().resume("q");
-      await().atMost(PATIENCE).until(() -> registry.get("raftoral.queue.begun").functionCounter().count() == 1);
-      await().atMost(PATIENCE).until(() -> gauge("raftoral.queue.running") + gauge("raftoral.queue.oldest") == 0);
+      awaitMeter().until(() -> registry.get("raftoral.queue.begun").functionCounter().count() == 1);
+      awaitMeter().until(() -> gauge("raftoral.queue.running") + gauge("raftoral.queue.oldest") == 0);
     }
   }
 
@@ -127,12 +134,12 @@ class RaftoralMetricsTest {
     double before;
     try (RaftoralNode node = measured()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
-      await().atMost(PATIENCE).until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 1);
+      awaitMeter().until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 1);
       before = registry.get("raftoral.raft.term").gauge().value();
     }
     try (RaftoralNode node = measured()) {
       assertThat(node.client().start(ORDER, "o-2", 0).result()).isEqualTo(1);
-      await().atMost(PATIENCE).until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 2);
+      awaitMeter().until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 2);
       assertThat(registry.get("raftoral.raft.term").gauge().value()).isGreaterThan(before);
       assertThat(registry.get("raftoral.raft.commands").functionCounter().count()).isPositive();
       awaitCount(2, "raftoral.engine.run", "type", "order", "status", "completed");
