@@ -69,7 +69,7 @@ public final class JsonMatch {
 
   /** Whether this is such a value. */
   public boolean matches(byte[] json) {
-    JsonNode value = READER.readTree(json);
+    JsonNode value = READER.readTree(JsonBytes.padded(json));
     return switch (comparison) {
       case EQUAL -> isSame(value);
       case NOT_EQUAL -> !isSame(value);

@@ -181,7 +181,7 @@ public final class Payloads {
       }
       ObjectReader reader = reader(type);
       if (this == FIRST || !ExactNumbers.mayMatter(json)) {
-        return reader.readValue(json);
+        return reader.readValue(JsonBytes.padded(json));
       }
       try (JsonParser parser = parser(json)) {
         return reader.readValue(parser);
@@ -196,7 +196,7 @@ public final class Payloads {
   }
 
   private JsonParser parser(byte[] json) {
-    JsonParser parser = mapper.createParser(json);
+    JsonParser parser = mapper.createParser(JsonBytes.padded(json));
     return this == FIRST ? parser : new ExactNumbers(parser);
   }
 
@@ -261,12 +261,12 @@ public final class Payloads {
     }
     try {
       if (type instanceof Parts parts) {
-        JsonNode values = mapper.readTree(json);
+        JsonNode values = mapper.readTree(JsonBytes.padded(json));
         for (int i = 0; i < Math.min(parts.types().size(), values.size()); i++) {
           checkFields(what, parts.types().get(i), mapper.writeValueAsBytes(values.get(i)));
         }
       } else {
-        reader(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).readValue(json);
+        reader(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).readValue(JsonBytes.padded(json));
       }
     } catch (UnrecognizedPropertyException unknown) {
       throw new PayloadException(

@@ -21,7 +21,7 @@ public final class SearchValues {
 
   /** A value, null if it is none of these. */
   public static @Nullable String of(byte[] json) {
-    try (JsonParser parser = READER.createParser(json)) {
+    try (JsonParser parser = READER.createParser(JsonBytes.padded(json))) {
       JsonToken first = parser.nextToken();
       return first == null ? null : scalar(parser, first);
     } catch (JacksonException malformed) {
@@ -42,7 +42,7 @@ public final class SearchValues {
   /** The fields of an object that have these names, and such values. */
   public static Map<String, String> fields(byte[] json, Collection<String> names) {
     Map<String, String> found = new HashMap<>();
-    try (JsonParser parser = READER.createParser(json)) {
+    try (JsonParser parser = READER.createParser(JsonBytes.padded(json))) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         return found;
       }
