@@ -1,6 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -37,13 +38,7 @@ public final class WorkflowLoad implements AutoCloseable {
    */
   public WorkflowLoad(
       int nodes, Path directory, StepWorkflows.Kind kind, int steps, int valueBytes, boolean keep) {
-    this(nodes, directory, new StepWorkflows(valueBytes), kind, steps, keep);
-  }
-
-  /** Likewise, with these workflows. */
-  public WorkflowLoad(int nodes, Path directory, StepWorkflows workflows, StepWorkflows.Kind kind, int steps, boolean keep) {
-    this(nodes, directory, workflows.type(kind), steps, keep);
-    kind.limits().ifPresent(limits -> cluster.putQueue(StepWorkflows.QUEUE, limits));
+    this(nodes, directory, new StepWorkflows(valueBytes).type(kind), steps, keep);
   }
 
   /** Likewise, with workflows that take how many steps to make, each of which is one checkpoint. */
@@ -101,6 +96,11 @@ public final class WorkflowLoad implements AutoCloseable {
     } finally {
       runs += loop.begun();
     }
+  }
+
+  /** Makes a queue. */
+  public void putQueue(String name, QueueLimits limits) {
+    cluster.putQueue(name, limits);
   }
 
   /** How many workflows have been started. */

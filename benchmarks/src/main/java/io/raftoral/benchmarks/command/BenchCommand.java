@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
       CheckpointsCommand.class,
       WorkflowsCommand.class,
       LatencyCommand.class,
+      LimitsCommand.class,
       FailoverCommand.class,
       OutagesCommand.class,
       OwnersCommand.class,

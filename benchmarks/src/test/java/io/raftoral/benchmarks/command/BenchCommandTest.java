@@ -109,14 +109,11 @@ class BenchCommandTest {
 
   @Test
   void effectsThatCallAServiceAreComparedInTurnsWithAndWithoutAQueue() throws IOException {
-    int code =
-        bench(
-            "workflows", "--concurrent", "2", "--kind", "effect,waiting", "--http", "--rounds", "2", "--steps", "5", "--seconds", "1",
-            "--warm", "0", "--prewarm", "1");
+    int code = bench("limits", "--concurrent", "2", "--http", "--rounds", "1", "--warm-rounds", "0");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).extracting(each -> each.path("kind").asString()).containsExactly("effect", "waiting", "effect", "waiting");
-    assertThat(figures()).anySatisfy(each -> assertThat(each.path("workflows_ended").asLong()).isPositive());
-    assertThat(out.toString()).contains("waiting against effect, 2 at a time: ");
+    assertThat(figures()).extracting(each -> each.path("limit").asString()).containsExactly("none", "running", "rate", "key", "both");
+    assertThat(figures()).allSatisfy(each -> assertThat(each.path("cpu_us_per_effect").asDouble()).isPositive());
+    assertThat(figures().getFirst().path("times").asDouble()).isEqualTo(1);
   }
 
   @Test

@@ -1,0 +1,140 @@
+package io.raftoral.benchmarks.cluster;
+
+import io.raftoral.benchmarks.load.EchoService;
+import io.raftoral.benchmarks.load.Usage;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Workflows that make one side effect after the other, under a limit that is changed while they run: a limit is no part of a journal. So
+ * limits take turns within a second, in one cluster, and meet the same machine and the same compiled code.
+ */
+public final class LimitedLoad implements AutoCloseable {
+  private static final int STEPS = 100;
+
+  /** How many may run where that is limited. */
+  private static final int AT_A_TIME = 100;
+
+  /** Some four times what two cores get done. */
+  private static final int RATE_PER_SECOND = 200_000;
+
+  /** Longer than anybody measures. */
+  private static final double FOR_EVER_SECONDS = 1e7;
+
+  /** What the effects' queue has. */
+  public enum Limit {
+    /** They have no queue. */
+    NONE,
+    /** So many at a time. */
+    RUNNING,
+    /** A rate that is not reached. */
+    RATE,
+    /** One at a time for each key. Each effect has its own. */
+    KEY,
+    /** Keys, and so many at a time: of many workflows, most wait for their turn. */
+    BOTH;
+
+    /** As the command line has it. It is the name of its queue too. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    private QueueLimits limits() {
+      return switch (this) {
+        case NONE -> QueueLimits.NONE;
+        case RUNNING -> QueueLimits.atMost(AT_A_TIME);
+        case RATE -> QueueLimits.NONE.withRate(RATE_PER_SECOND, Duration.ofSeconds(1));
+        case KEY -> QueueLimits.NONE.withRunningPerKey(1);
+        case BOTH -> QueueLimits.atMost(AT_A_TIME).withRunningPerKey(1);
+      };
+    }
+  }
+
+  /** How many effects were made in a while, and what this process has used meanwhile. */
+  public record Turn(long effects, Usage usage) {}
+
+  private final String value;
+  private final @Nullable EchoService called;
+  private final LongAdder effects = new LongAdder();
+  private final WorkflowLoad load;
+  private final FutureTask<?> running;
+  private volatile Limit limit = Limit.NONE;
+
+  /**
+   * Starts the nodes, and keeps so many workflows going.
+   *
+   * @param valueBytes what an effect returns, as JSON
+   * @param called from which it gets that; null if it has it at hand
+   */
+  public LimitedLoad(int nodes, Path directory, int concurrent, int valueBytes, @Nullable EchoService called) {
+    value = "x".repeat(valueBytes - 2);
+    this.called = called;
+    load = new WorkflowLoad(nodes, directory, WorkflowType.of("limited", 1, Integer.class, Integer.class, this::run), STEPS, true);
+    for (Limit each : Limit.values()) {
+      load.putQueue(each.label(), each.limits());
+    }
+    running = new FutureTask<>(() -> load.runLast(concurrent, FOR_EVER_SECONDS, 0));
+    Thread.ofPlatform().name("load").daemon().start(running);
+  }
+
+  private int run(WorkflowContext context, int steps) {
+    Effect<String> free = context.sideEffect("e", String.class, _ -> body());
+    for (int step = 0; step < steps; step++) {
+      Limit now = limit;
+      Effect<String> effect =
+          switch (now) {
+            case NONE -> free;
+            case RUNNING, RATE -> free.withLimit(QueueEntry.in(now.label()));
+            case KEY, BOTH -> free.withLimit(QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
+          };
+      effect.call();
+    }
+    return steps;
+  }
+
+  private String body() throws IOException, InterruptedException {
+    String result = called == null ? value : called.call(value);
+    effects.increment();
+    return result;
+  }
+
+  /** Has all further effects wait under a limit, and measures as soon as they have settled for {@code warm}. */
+  public Turn turn(Limit wanted, Duration warm, Duration measured) throws InterruptedException {
+    limit = wanted;
+    pass(warm);
+    Usage before = Usage.now();
+    long effectsBefore = effects.sum();
+    pass(measured);
+    return new Turn(effects.sum() - effectsBefore, Usage.now().since(before).own());
+  }
+
+  private void pass(Duration time) throws InterruptedException {
+    try {
+      running.get(time.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException stillRuns) {
+      return;
+    } catch (ExecutionException failed) {
+      throw new IllegalStateException(failed.getCause());
+    }
+    throw new IllegalStateException("the workflows have ended");
+  }
+
+  @Override
+  public void close() {
+    running.cancel(true);
+    load.close();
+  }
+}
