@@ -20,12 +20,15 @@ import java.util.List;
 public final class EngineMachine implements StateMachine {
   private static final double CUT_CHANCE = 0.3;
 
+  /** Otherwise the engine writes when it wants to, mostly when a thread reads. */
+  private static final double AT_ONCE_CHANCE = 0.3;
+
   /** Told of what is applied. */
   public interface Observer {
     /**
      * An entry was applied.
      *
-     * @param digest of the whole state after it; 0 if it was applied together with the next one
+     * @param digest of the whole state after it; 0 if it is written together with the next one
      */
     void applied(Committed entry, long digest);
 
@@ -57,7 +60,7 @@ public final class EngineMachine implements StateMachine {
     this.random = random;
     this.observer = observer;
     this.state =
-        new ObservedState(media, (key, before, value) -> setup.recordWritten(node, key, before, value), runtime::looked, runtime::flushing);
+        new ObservedState(media, (key, before, value) -> setup.recordWritten(node, key, before, value), this::looked, runtime::flushing);
     this.store = new TableStateStore(state, "state store in memory");
     runtime.overtaken(setup.overtaken(random));
     if (!setup.clocksAreSet()) {
@@ -67,6 +70,14 @@ public final class EngineMachine implements StateMachine {
     this.engine =
         new WorkflowEngine(
             setup.config(node, random), setup.types(node, runtime), store, runtime, setup.listener(node));
+  }
+
+  /** Others may have a turn after a read, unless it is the applier's: no thread waits for a lock here. */
+  @SuppressWarnings("NullAway") // the engine reads while it is made
+  private void looked(byte[] key) {
+    if (engine == null || !engine.isWritingHere()) {
+      runtime.looked(key);
+    }
   }
 
   /** The engine itself, for requests. */
@@ -115,10 +126,10 @@ public final class EngineMachine implements StateMachine {
       long last = piece.getLast().index();
       state.next(last);
       setup.applying(node, piece);
-      engine.apply(piece);
+      engine.apply(piece, setup.watchesWrites(piece) || random.chance(AT_ONCE_CHANCE));
       setup.applied(node, piece, engine);
       for (Committed entry : piece) {
-        observer.applied(entry, entry.index() == last ? state.digest() : 0);
+        observer.applied(entry, entry.index() == state.writtenIndex() ? state.digest() : 0);
       }
       from = to;
     }
@@ -138,6 +149,8 @@ public final class EngineMachine implements StateMachine {
 
   @Override
   public void restore(SnapshotStaging staging) {
+    // What the engine has yet to write is not of the snapshot.
+    engine.view().close();
     state.next(staged.index());
     state.restoring(true);
     engine.restore(staging);

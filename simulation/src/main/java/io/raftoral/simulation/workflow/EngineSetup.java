@@ -37,6 +37,11 @@ public interface EngineSetup {
   /** A node is about to apply these entries together. */
   default void applying(int node, List<Committed> entries) {}
 
+  /** Whether their records have to be {@linkplain #recordWritten written} before anything else follows from them. */
+  default boolean watchesWrites(List<Committed> entries) {
+    return true;
+  }
+
   /** The node has applied these entries. */
   default void applied(int node, List<Committed> entries, WorkflowEngine engine) {}
 

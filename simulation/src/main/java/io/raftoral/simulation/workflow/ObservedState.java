@@ -43,6 +43,7 @@ final class ObservedState extends ForwardingTable {
 
   private long digest;
   private long nextIndex;
+  private long writtenIndex;
   private boolean restoring;
 
   /**
@@ -77,6 +78,11 @@ final class ObservedState extends ForwardingTable {
   /** The digest of the present state. */
   long digest() {
     return digest;
+  }
+
+  /** Up to which entry the last batch has brought the state. */
+  long writtenIndex() {
+    return writtenIndex;
   }
 
   /** The keys of all records that belong to runs or schedules. */
@@ -152,6 +158,7 @@ final class ObservedState extends ForwardingTable {
     }
     onDisk(() -> table.append(batch));
     media.written(nextIndex);
+    writtenIndex = nextIndex;
     after.forEach((key, value) -> {
       byte @Nullable [] old = before.get(key);
       digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);

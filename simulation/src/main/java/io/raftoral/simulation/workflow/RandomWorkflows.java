@@ -420,6 +420,12 @@ public final class RandomWorkflows implements EngineSetup {
     appliedTerm.put(node, entries.getLast().term());
   }
 
+  /** What the first node writes that applies an entry is what the checks go by. */
+  @Override
+  public boolean watchesWrites(List<Committed> entries) {
+    return entries.getLast().index() > lastRead;
+  }
+
   @Override
   public void applied(int node, List<Committed> entries, WorkflowEngine engine) {
     for (Committed entry : entries) {

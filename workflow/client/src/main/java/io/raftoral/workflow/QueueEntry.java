@@ -70,10 +70,14 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
   }
 
   private static void check(String what, String text, int max) {
-    int bytes = text.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > max || hasHalfOfAPair(text)) {
-      throw new ConfigurationException(what + " is text of at most " + max + " bytes of UTF-8, but this one has " + bytes);
+    // Every node checks each side effect's entry, and most are short: a character takes three bytes at most.
+    if (text.length() > max / 3 && utf8Bytes(text) > max || hasHalfOfAPair(text)) {
+      throw new ConfigurationException(what + " is text of at most " + max + " bytes of UTF-8, but this one has " + utf8Bytes(text));
     }
+  }
+
+  private static int utf8Bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length;
   }
 
   private static boolean hasHalfOfAPair(String text) {

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Waits {
   private final StateReader reader;
+  private final Awake awake;
   private final Waiters<End, RunEnd> ends = new Waiters<>();
   private final Waiters<Update, Result> updates = new Waiters<>();
   private final Waiters<Long, @Nullable Void> indexes = new Waiters<>();
@@ -54,8 +55,14 @@ public final class Waits {
     }
   }
 
-  Waits(StateReader reader) {
+  /** Says of some runs that they are open, until just before their end is told here. */
+  interface Awake {
+    boolean has(String workflowId, long run);
+  }
+
+  Waits(StateReader reader, Awake awake) {
     this.reader = reader;
+    this.awake = awake;
   }
 
   /** Completes with the answer when what a client waits for is applied here. */
@@ -81,7 +88,7 @@ public final class Waits {
   public CompletableFuture<RunEnd> end(String id, long run) {
     // Registered before looking, here as below: what is applied in between is seen by one of the two.
     CompletableFuture<RunEnd> future = ends.add(new End(id, run));
-    if (run == Request.AwaitEnd.ANY || !reader.isOpen(id, run)) {
+    if (run == Request.AwaitEnd.ANY || !(awake.has(id, run) || reader.isOpen(id, run))) {
       lookForEnd(id);
     }
     return alive(ends, future);

@@ -9,6 +9,7 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
+import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogStats;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeStoppedException;
@@ -33,6 +34,7 @@ import io.raftoral.workflow.engine.state.Applied;
 import io.raftoral.workflow.engine.state.Applier;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.KeyLayout;
+import io.raftoral.workflow.engine.state.OpenBatch;
 import io.raftoral.workflow.engine.state.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.StateImage;
 import io.raftoral.workflow.engine.state.StateReader;
@@ -61,6 +63,7 @@ public final class WorkflowEngine implements StateMachine {
   private final NodeListener listener;
   private final KeyLayout keys;
   private final Applier applier;
+  private final OpenBatch open;
   private final StateReader reader;
   private final Durability durability;
   private final GroupClock clock;
@@ -111,24 +114,25 @@ public final class WorkflowEngine implements StateMachine {
       NodeListener listener) {
     this.config = config;
     this.types = new WorkflowTypes(types);
-    this.store = store;
     this.runtime = runtime;
     this.listener = listener;
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
-    reader = applier.reader();
+    open = new OpenBatch(applier, store);
+    this.store = open.store();
+    reader = applier.reader(this.store);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels());
     capabilities.replaced(reader.nodes());
     Searchable searchable = new Searchable(reader, this.types::searchable, this.types.searchable());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
-    waits = new Waits(reader);
+    waits = new Waits(reader, this::isAwake);
     index = new RunIndex(config.node(), reader, searchable, runtime.nowMs());
     RunFinder finder = new RunFinder(reader, index, searchable, clock, this::runs);
     views = new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
     // What a store holds when it is opened is what survived.
-    durability = new Durability(store, runtime, config.flushBytes(), applier.applied().index());
+    durability = new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
     leadership = new Leadership(runtime, applier.applied().term());
     groupChanged();
     published();
@@ -153,7 +157,7 @@ public final class WorkflowEngine implements StateMachine {
     Proposer proposer = new Proposer(group, ownership, runtime, latencies);
     Runs runs =
         new Runs(
-            config, capabilities, runtime, group, proposer, ownership, reader, listener, clock, latencies,
+            config, capabilities, runtime, group, proposer, ownership, applier.reader(open.store(Runs::readFailed)), listener, clock, latencies,
             applier.meta().clusterId());
     moving =
         new Moving(
@@ -174,6 +178,12 @@ public final class WorkflowEngine implements StateMachine {
   private @Nullable Runs runs() {
     Moving now = moving;
     return now == null ? null : now.runs;
+  }
+
+  /** Whether a run of this id and number has a replica here: then it is open. Does not read the store. */
+  public boolean isAwake(String workflowId, long run) {
+    Runs bound = runs();
+    return bound != null && bound.isAwake(workflowId, run);
   }
 
   /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
@@ -320,6 +330,11 @@ public final class WorkflowEngine implements StateMachine {
     return StateImage.digest(keys, store);
   }
 
+  /** Whether the calling thread applies entries just now, or writes what came of them: it holds a lock. */
+  public boolean isWritingHere() {
+    return open.isInUseHere();
+  }
+
   /** Lets effects end that may run only once, and begins none; see {@link Runs#drained}. */
   public boolean drained() {
     Runs bound = runs();
@@ -362,11 +377,21 @@ public final class WorkflowEngine implements StateMachine {
 
   @Override
   public void apply(List<Committed> batch) {
+    apply(batch, false);
+  }
+
+  /**
+   * The same for whoever watches the store from below.
+   *
+   * @param writesAtOnce whether the store is to have the entries before anybody hears of them; see {@link OpenBatch}
+   */
+  public void apply(List<Committed> batch, boolean writesAtOnce) {
     if (stopped || batch.isEmpty()) {
       return;
     }
     durability.check();
-    List<Applied> events = applier.apply(batch);
+    long bytes = bytes(batch);
+    List<Applied> events = open.apply(batch, bytes, writesAtOnce);
     if (applier.hasChangedGroup()) {
       moving().runs.clusterId(applier.meta().clusterId());
     }
@@ -377,8 +402,8 @@ public final class WorkflowEngine implements StateMachine {
       index.applied(event);
       tell(event);
     }
-    bound.revisions(applier.revisions());
-    durability.written(applier.applied().index(), bytes(batch));
+    applier.revisions(bound::revised);
+    durability.written(applier.applied().index(), bytes);
     if (applier.hasChangedGroup()) {
       if (roster.revision() != applier.roster().revision()) {
         // Without the others' addresses a node could not fetch again what it loses.
@@ -390,6 +415,7 @@ public final class WorkflowEngine implements StateMachine {
     moving().proposer.applied(appliedIndex);
     moving().ownership.applied(batch);
     activateIfDue();
+    open.writeIfLarge();
   }
 
   private static long bytes(List<Committed> batch) {
@@ -526,6 +552,7 @@ public final class WorkflowEngine implements StateMachine {
       return;
     }
     durability.check();
+    open.write();
     applier.restore((StateImage.Staging) staging);
     moving().runs.clusterId(applier.meta().clusterId());
     durability.durable(applier.applied().index());
@@ -572,6 +599,11 @@ public final class WorkflowEngine implements StateMachine {
   /** Stops: effects are interrupted, threads unwind, waiting requests fail. */
   public void close() {
     stop(false);
+    try {
+      open.write();
+    } catch (StorageException failed) {
+      // The store says so again when it is closed, and the log has what it lacks.
+    }
   }
 
   /** Stops as if the process had been killed: threads are abandoned, nothing more is proposed. */

@@ -266,8 +266,8 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public boolean exists(String id) {
-    return engine.views().exists(id);
+  public boolean exists(String id, long run) {
+    return engine.isAwake(id, run) || engine.views().exists(id);
   }
 
   @Override

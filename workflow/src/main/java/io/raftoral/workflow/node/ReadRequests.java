@@ -123,7 +123,7 @@ final class ReadRequests {
     // An id that was never started must not be waited for.
     Supplier<@Nullable Answer> unknown =
         () ->
-            wait instanceof Request.AwaitEnd end && !answer.isDone() && !replica.exists(end.workflowId())
+            wait instanceof Request.AwaitEnd end && !answer.isDone() && !replica.exists(end.workflowId(), end.run())
                 ? Answer.unknown(end.workflowId())
                 : null;
     if (wait instanceof Request.AwaitEnd end && end.run() != Request.AwaitEnd.ANY) {

@@ -73,7 +73,7 @@ interface Replica {
   CompletableFuture<@Nullable Void> ownBarrier();
 
   /** Whether a run of this id is applied here. Reads the disk. */
-  boolean exists(String id);
+  boolean exists(String id, long run);
 
   /** What this node does about a run, after carrying out the decision about it. Reads the disk. */
   RunReplica replica(Request.Replicas asked);

@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -313,7 +314,7 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
     var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
-    Command again = new Command.AskPlace(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.Ref(1, 1), "charge");
+    Command again = new Command.AskPlace(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.Ref(1, 1), "charge", List.of());
     three.append(1, CommandCodec.encode(again), new Unheard());
     three.settle();
 
@@ -322,6 +323,75 @@ class EffectLimitsTest extends Scenarios {
     answer(three, "w2");
 
     assertThat(calls).hasSize(2);
+    idle(three);
+  }
+
+  /** Two effects with a key in a row, and in between whatever the code does. */
+  private TestCluster twoInARow(Runnable inBetween) {
+    WorkflowType<String, String> type =
+        type(
+            (context, input) -> {
+              Effect<String> effect = context.sideEffect("charge", String.class, _ -> "").withLimit(QueueEntry.in(BANK).withKey("k"));
+              effect.call();
+              inBetween.run();
+              return effect.call();
+            });
+    TestCluster three = announced(false, type);
+    putLimits(three, QueueLimits.NONE.withRunningPerKey(1));
+    return three;
+  }
+
+  @Test
+  void aPlaceGoesBackWithTheNextQuestion() {
+    TestCluster three = twoInARow(() -> {});
+    int before = three.node(1).group.proposals();
+
+    three.submit("w", "w1", "\"in\"");
+    three.settle();
+
+    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(three.node(1).group.proposals() - before).as("a start, two questions, two outcomes, one place that goes back alone").isEqualTo(6);
+    idle(three);
+  }
+
+  @Test
+  void aPlaceGoesBackThoughTheCodeComputesForLongAfterItsEffect() {
+    TestCluster three = twoInARow(this::computes);
+    three.submit("w", "w1", "\"in\"");
+    three.advance(10);
+
+    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(bank(three).begun()).isOne();
+    idle(three);
+  }
+
+  private void computes() {
+    try {
+      cluster.get().runtime.block();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Test
+  void aPlaceGoesBackThoughTheQuestionIsRefusedThatHasItWithIt() {
+    AtomicBoolean first = new AtomicBoolean(true);
+    TestCluster three =
+        twoInARow(
+            () -> {
+              if (first.getAndSet(false)) {
+                cluster.get().node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+              }
+            });
+    three.submit("w", "w1", "\"in\"");
+    three.settle();
+    three.advance(200);
+    assertThat(bank(three).running()).isOne();
+
+    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    three.advance(1_000);
+
+    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
     idle(three);
   }
 

@@ -74,6 +74,7 @@ class FormatTest {
   }
 
   private static int formatOf(TestCluster cluster, String id) {
+    cluster.engine(2).makeDurable();
     StateStore store = cluster.node(2).store;
     return Objects.requireNonNull(new StateReader(new KeyLayout(TestCluster.GROUP), store).info(id)).format();
   }

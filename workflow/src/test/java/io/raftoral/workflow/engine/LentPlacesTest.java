@@ -286,8 +286,8 @@ class LentPlacesTest extends Scenarios {
 
   @Test
   void withARateOrAKeyEachCallAsksTheGroup() {
-    assertThat(commandsOfACall("plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1)))).isGreaterThan(2);
-    assertThat(commandsOfACall("key", QueueLimits.atMost(10))).isGreaterThan(2);
+    assertThat(commandsOfACall("plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1)))).isGreaterThanOrEqualTo(2);
+    assertThat(commandsOfACall("key", QueueLimits.atMost(10))).isGreaterThanOrEqualTo(2);
   }
 
   @Test

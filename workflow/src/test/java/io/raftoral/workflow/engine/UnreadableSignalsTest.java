@@ -174,7 +174,8 @@ class UnreadableSignalsTest extends Scenarios {
     three.advance(3_600_000);
     for (int node = 1; node <= 3; node++) {
       // With all that it has written: otherwise it would run the code again, up to where it slept.
-      three.crash(node, Integer.MAX_VALUE);
+      three.engine(node).makeDurable();
+      three.crash(node);
     }
     for (int node = 1; node <= 3; node++) {
       three.restart(node);

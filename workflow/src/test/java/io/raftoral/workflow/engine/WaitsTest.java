@@ -53,7 +53,7 @@ class WaitsTest {
   @Test
   void theEndOfAnEarlierRunIsNotTheOneThatIsWaitedFor() {
     StateReader nothing = new StateReader(new KeyLayout(TestCluster.GROUP), new MemoryStateStore(new MemoryDisk()));
-    Waits waits = new Waits(nothing);
+    Waits waits = new Waits(nothing, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.end("a", 2);
     CompletableFuture<RunEnd> other = waits.end("aa");
     waits.ended(new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'})));

@@ -160,7 +160,7 @@ final class FakeReplica implements Replica {
   }
 
   @Override
-  public boolean exists(String id) {
+  public boolean exists(String id, long run) {
     return runs.containsKey(id);
   }
 

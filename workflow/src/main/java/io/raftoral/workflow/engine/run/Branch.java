@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All waits of the thread are one: a condition is looked at under the run's lock, and again whenever the thread is woken. Code
  * that changes what a condition may depend on wakes the thread, under the same lock, so that nothing is missed.
  */
-final class Branch {
+final class Branch implements Lingering.Sender {
   /** Says that the thread does not wait for something to come. */
   static final long NOT_IDLE = -1;
 
@@ -247,6 +247,17 @@ final class Branch {
     }
   }
 
+  /** Ends the replica whose thread this is, if it is one's. Thrown at its code, the failure would be recorded as the workflow's. */
+  static void readFailed(RuntimeException failure) {
+    if (CURRENT.isBound()) {
+      Incarnation reading = CURRENT.get().incarnation;
+      if (reading.isAlive()) {
+        reading.failed(failure);
+      }
+      throw new Incarnation.ThreadDiscarded("the state cannot be read");
+    }
+  }
+
   /** Waits until {@code ready} holds, which is something that this node brings about. */
   void until(BooleanSupplier ready) {
     until(ready, RunHead.NEVER, false);
@@ -353,7 +364,8 @@ final class Branch {
   }
 
   /** Sends an outcome that has waited for another one. */
-  void sendLingering() {
+  @Override
+  public void sendLingering() {
     try (ShortLock _ = host.hold()) {
       journal.sendLingering();
     }
@@ -414,6 +426,11 @@ final class Branch {
     if (over) {
       tellParent();
     }
+  }
+
+  /** Whether the thread waits for a place of a queue and nothing else: that its outcomes are committed is no news to it. */
+  boolean waitsForPlace() {
+    return effects.awaited() != null && idleUntilMs() != NOT_IDLE;
   }
 
   /** The own intent was applied. */

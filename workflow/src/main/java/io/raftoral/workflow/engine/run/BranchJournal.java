@@ -588,6 +588,7 @@ final class BranchJournal {
   }
 
   private void propose(Proposal proposal) {
+    services.places().sendLingering();
     inFlight.addLast(proposal);
     inFlightBytes += proposal.bytes;
     services.proposer().proposeAsOwner(proposal.command, proposal);

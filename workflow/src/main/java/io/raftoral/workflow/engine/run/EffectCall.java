@@ -232,7 +232,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     if (failed.number >= retry.maxAttempts() || !retryable(failure)) {
       return null;
     }
-    long backoffMs = Math.max(spread(retry.backoffAfter(failed.number).toMillis(), failed.key), askedForMs(failure));
+    long backoffMs = Math.max(spread(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position)), askedForMs(failure));
     if (failed.deadlineMs != NO_LIMIT && nowMs() + backoffMs >= failed.deadlineMs) {
       return null;
     }
@@ -317,13 +317,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** When it began, on the group's clock. */
     private final long sinceMs = branch.journal().sinceMs();
 
-    /** Names it outside. */
-    private final String key = context.services().operationKey(context.info(), branch.path(), position);
-
-    /** Position and key of the first attempt name the effect. */
+    /** Where the first attempt is, which names the effect. */
     private final long firstPosition;
-
-    private final String firstKey;
 
     /** Names of the signals and updates that may be handled while it runs. */
     private final Set<String> signals = context.signals().handles() ? branch.scope().handled() : Set.of();
@@ -354,7 +349,6 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       failing = null;
       lost = null;
       firstPosition = position;
-      firstKey = key;
     }
 
     /** The one after {@code before}, at the branch's next position. */
@@ -364,7 +358,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       this.failing = failing;
       this.lost = lost;
       firstPosition = before.firstPosition;
-      firstKey = before.firstKey;
+    }
+
+    /** Names the attempt at a position outside. Made when it is needed, which on a shadow it seldom is. */
+    private String key(long at) {
+      return context.services().operationKey(context.info(), branch.path(), at);
     }
 
     /** What became of it. */
@@ -603,6 +601,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       if (cancellable) {
         counts = counting;
       }
+      String key = key(position);
       // Not before: it may have waited, and others' tokens have grown meanwhile.
       EffectContext effect =
           new EffectContext(
@@ -610,7 +609,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               name,
               number,
               key,
-              firstKey,
+              firstPosition == position ? key : key(firstPosition),
               context.services().ownership().token(term),
               context.services().config().node(),
               progress,

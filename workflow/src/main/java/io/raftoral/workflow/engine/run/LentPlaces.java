@@ -122,15 +122,20 @@ final class LentPlaces {
     }
   }
 
-  /** Whether effects that wait so may find a place without asking. */
-  boolean hasLoans(QueueEntry entry) {
+  /** Whether an effect that waits so may find a place without asking, and before a party has had one. */
+  boolean isQuick(QueueEntry entry) {
     Line line = lines.get(entry);
-    return line != null && !line.loans.isEmpty();
+    return line != null && !line.loans.isEmpty() && !line.waiting.holdsAParty();
   }
 
   /** Whether there is anything to {@link #sweep}. */
   boolean needsSweep() {
-    return !loans.isEmpty() || lines.values().stream().anyMatch(line -> line.isFull || line.waiting.hidesAny());
+    for (Line line : lines.values()) {
+      if (line.isFull || line.waiting.hidesAny()) {
+        return true;
+      }
+    }
+    return !loans.isEmpty();
   }
 
   /** An effect wants a place. Returns a spare one, which it has from now on, or {@link #NONE}. */
@@ -174,7 +179,7 @@ final class LentPlaces {
 
   /** Whether an effect that has found no spare place is to be {@linkplain #holdBack held back}, and not to ask. */
   boolean isFull(QueueEntry entry) {
-    Line line = lines.get(entry);
+    Line line = entry.key().isEmpty() ? lines.get(entry) : null;
     return line != null && line.isFull;
   }
 
@@ -209,11 +214,11 @@ final class LentPlaces {
 
   /** The group has given a place. It is passed on if it may be, and this process is busy. */
   void given(QueueEntry entry, long number, Lending lending) {
-    Line line = lines.get(entry);
-    long nowNanos = runtime.nanoTime();
+    Line line = entry.key().isEmpty() ? lines.get(entry) : null;
     if (line == null || loans.containsKey(number)) {
       return;
     }
+    long nowNanos = runtime.nanoTime();
     boolean lent = lending != Lending.NOT && !closed && isBusy(line, nowNanos);
     if (lent) {
       Loan loan = new Loan(line, number, nowNanos);

@@ -14,16 +14,21 @@ final class Lingering {
   private static final long MOMENT_MS = 5;
 
   private final EngineRuntime runtime;
-  private final Queue<Branch> branches = new ConcurrentLinkedQueue<>();
+  private final Queue<Sender> senders = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
   Lingering(EngineRuntime runtime) {
     this.runtime = runtime;
   }
 
-  /** Has the branch send what it has in a moment. */
-  void add(Branch branch) {
-    branches.add(branch);
+  /** A branch, or the {@link Places} that its effect has given back. */
+  interface Sender {
+    void sendLingering();
+  }
+
+  /** Has it send what it has in a moment. */
+  void add(Sender sender) {
+    senders.add(sender);
     if (scheduled.compareAndSet(false, true)) {
       runtime.schedule(MOMENT_MS, this::send);
     }
@@ -31,8 +36,8 @@ final class Lingering {
 
   private void send() {
     scheduled.set(false);
-    for (Branch branch = branches.poll(); branch != null; branch = branches.poll()) {
-      branch.sendLingering();
+    for (Sender sender = senders.poll(); sender != null; sender = senders.poll()) {
+      sender.sendLingering();
     }
   }
 }

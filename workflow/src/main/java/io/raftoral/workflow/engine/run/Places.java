@@ -22,6 +22,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -36,7 +38,7 @@ import org.slf4j.Logger;
  *
  * <p>Any thread; runs are woken without the lock.
  */
-public final class Places {
+public final class Places implements Lingering.Sender {
   /** How often a process says that it is there before the first of its places is lost. */
   private static final int KEPT_BY = 6;
 
@@ -61,12 +63,17 @@ public final class Places {
   private final StateReader reader;
   private final Holder self;
 
-  // Guarded by this.
+  private final Lingering lingering;
+
+  /** Places whose bodies have returned. The group hears of them with the next question or outcome, or in a moment. */
+  private final Queue<Long> returned = new ConcurrentLinkedQueue<>();
+
+  // Guarded by this; what is volatile is also read without the lock.
 
   /** The places that effects have or wait for, by number. */
   private final Map<Long, Asked> asked = new LinkedHashMap<>();
 
-  /** The same by where in its run the effect is, as long as its body has not begun. */
+  /** The same by where in its run the effect is, until its body has returned. */
   private final Map<Seat, Asked> seats = new HashMap<>();
 
   /** Those whose runs sleep, or are about to begin anew, by number of the run. */
@@ -79,18 +86,21 @@ public final class Places {
   private long numbers;
 
   /** After which silence this process loses the first of its places, in milliseconds. */
-  private long silenceMs = QueueLimits.DEFAULT_KEPT.toMillis();
+  private volatile long silenceMs = QueueLimits.DEFAULT_KEPT.toMillis();
 
   /** When it was heard last, on the group's clock. */
-  private long heardMs;
+  private volatile long heardMs;
 
   /** Says it next; null if nothing is to be said. */
   private EngineRuntime.@Nullable Cancellable keeping;
 
-  private boolean stopped;
+  private boolean leaving;
+  private volatile boolean stopped;
 
   /** None yet. */
-  Places(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader, int busyEffects) {
+  Places(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader,
+      Lingering lingering, int busyEffects) {
+    this.lingering = lingering;
     this.runtime = runtime;
     this.ownership = ownership;
     this.clock = clock;
@@ -130,7 +140,7 @@ public final class Places {
     /** Whether its run may be put to sleep until the group gives the place: then none is passed to it. */
     private boolean maySleep;
 
-    private boolean begun;
+    private volatile boolean begun;
     private volatile boolean given;
 
     private Asked(QueueEntry entry, RunInfo run, String effect, Seat seat, Runnable wake) {
@@ -158,9 +168,7 @@ public final class Places {
 
     /** Whether the body may begin now: the place will be kept for long enough, also if this process dies or is cut off. */
     boolean isCurrent() {
-      synchronized (Places.this) {
-        return given && isHeard();
-      }
+      return given && isHeard();
     }
 
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
@@ -180,10 +188,7 @@ public final class Places {
 
     /** The body begins. */
     void begins() {
-      synchronized (Places.this) {
-        begun = true;
-        seats.remove(seat, this);
-      }
+      begun = true;
     }
 
     /** The thread that waits ends, and not the run: if that comes to the effect again here, it finds its place. */
@@ -202,7 +207,7 @@ public final class Places {
 
     /** Whether this process still acts for the run, which is open. Reads the store. */
     private boolean returns() {
-      if (isStopped() || ownership.epoch(info.ownerSlot()) == Ownership.PASSIVE) {
+      if (stopped || ownership.epoch(info.ownerSlot()) == Ownership.PASSIVE) {
         return false;
       }
       RunHead head = reader.headOrNull(run.slot(), run.run());
@@ -237,8 +242,13 @@ public final class Places {
     void passOn() {
       Asked next;
       synchronized (Places.this) {
-        if (!begun || asked.get(number) != this || !lent.mayPass(number)) {
+        if (!begun || asked.get(number) != this) {
           giveBack();
+          return;
+        }
+        seats.remove(seat, this);
+        if (!lent.mayPass(number)) {
+          giveBackSoon();
           return;
         }
         next = asked.get(lent.firstWaiting(entry));
@@ -258,6 +268,18 @@ public final class Places {
         next.has(number);
       }
       next.wake.run();
+    }
+
+    /** The effect's outcome, or its next question, is about to leave. */
+    private void giveBackSoon() {
+      if (leaving) {
+        giveBack();
+        return;
+      }
+      asked.remove(number);
+      lent.forget(number);
+      returned.add(number);
+      lingering.add(Places.this);
     }
 
     /** It has a place that another effect had before. */
@@ -286,8 +308,10 @@ public final class Places {
    */
   Asked ask(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, Runnable wake) {
     Asked place = new Asked(entry, run, effect, new Seat(run.run(), branch, position), wake);
+    long question = LentPlaces.NONE;
     synchronized (this) {
-      Asked before = seats.put(place.seat, place);
+      Asked sitting = seats.put(place.seat, place);
+      Asked before = sitting == null || sitting.begun ? null : sitting;
       if (before != null) {
         forget(before);
       }
@@ -309,21 +333,47 @@ public final class Places {
           asked.put(place.number, place);
           lent.holdBack(entry, place.number);
         } else {
-          ask(place);
+          question = question(place);
         }
       }
     }
+    // Without the lock: this wakes the driver, whose thread may take the processor. If the place is given back meanwhile, it is so again
+    // when it comes.
+    send(place, question);
     return place;
   }
 
-  /** Whether an effect that waits so is likely to get its place from another one of this process. */
-  synchronized boolean arePassedOn(QueueEntry entry) {
-    return lent.hasLoans(entry);
+  /** Whether an effect that waits so is likely to get its place from another one of this process, and at once. */
+  boolean arePassedOn(QueueEntry entry) {
+    if (!entry.key().isEmpty()) {
+      return false;
+    }
+    synchronized (this) {
+      return lent.isQuick(entry);
+    }
+  }
+
+  /** Gives back the places whose bodies have returned. Takes no lock. */
+  @Override
+  public void sendLingering() {
+    if (!returned.isEmpty()) {
+      giveBackAll(takeReturned());
+    }
+  }
+
+  private List<Long> takeReturned() {
+    List<Long> taken = new ArrayList<>(1);
+    for (Long number = returned.poll(); number != null; number = returned.poll()) {
+      taken.add(number);
+    }
+    return taken;
   }
 
   /** The process is about to end, and keeps no place that no effect has. */
   synchronized void leaving() {
+    leaving = true;
     lent.close();
+    sendLingering();
   }
 
   /** A run has ended: it does not come back for its places. */
@@ -348,10 +398,6 @@ public final class Places {
 
   // ------------------------------------------------------------------------------------------ with the lock
 
-  private synchronized boolean isStopped() {
-    return stopped;
-  }
-
   private void giveBack(@Nullable List<Asked> places) {
     if (places != null) {
       places.forEach(Asked::giveBack);
@@ -371,18 +417,22 @@ public final class Places {
   }
 
   private void ask(Asked place) {
+    send(place, question(place));
+  }
+
+  /** Numbers a question, which is to be {@linkplain #send(Asked, long) sent}; {@link LentPlaces#NONE} if it cannot be asked yet. */
+  private long question(Asked place) {
     place.number = ++numbers;
     place.refused = false;
     place.question = Question.OWN;
     asked.put(place.number, place);
     if (capabilities.format() < Format.THIRD) {
       refused(place, "a member of the cluster runs a release that knows no queues");
-      return;
+      return LentPlaces.NONE;
     }
-    long number = place.number;
-    lent.asked(place.entry, number);
-    send(() -> new Command.AskPlace(clock.nowMs(), self, number, place.entry, place.run, place.effect), () -> asked.containsKey(number));
+    lent.asked(place.entry, place.number);
     keepLater();
+    return place.number;
   }
 
   /** Asks again later. */
@@ -415,43 +465,61 @@ public final class Places {
 
   private void giveBack(long number) {
     lent.forget(number);
-    send(() -> new Command.ReturnPlace(clock.nowMs(), self, number), () -> true);
+    giveBackAll(List.of(number));
   }
 
-  /** A command as it is made now. */
-  private interface Making {
-    Command command();
+  // ------------------------------------------------------------------------------- with the lock or without
+
+  private void giveBackAll(List<Long> all) {
+    if (!all.isEmpty()) {
+      send(new Command.ReturnPlace(clock.nowMs(), self, all), () -> giveBackAll(all));
+    }
   }
 
-  /** Whether it is still of use if it was lost. */
-  private interface Wanted {
-    boolean isWanted();
+  private void send(Asked place, long question) {
+    if (question == LentPlaces.NONE) {
+      return;
+    }
+    List<Long> with = takeReturned();
+    send(
+        new Command.AskPlace(clock.nowMs(), self, question, place.entry, place.run, place.effect, with),
+        () -> {
+          giveBackAll(with);
+          ifAsked(question, () -> send(place, question));
+        });
   }
 
-  private void send(Making making, Wanted wanted) {
+  private void report(long number, Command.Ref run, String effect, long passes) {
+    send(new Command.PassPlace(clock.nowMs(), self, number, run, effect, passes), () -> ifAsked(number, () -> report(number, run, effect, passes)));
+  }
+
+  private synchronized void ifAsked(long number, Runnable action) {
+    if (asked.containsKey(number)) {
+      action.run();
+    }
+  }
+
+  /** Proposes a command; {@code lost} is run a moment after that has turned out to be in vain. */
+  private void send(Command command, Runnable lost) {
     if (stopped) {
       return;
     }
     ownership
         .relay()
         .propose(
-            CommandCodec.encode(making.command()),
+            CommandCodec.encode(command),
             new ProposalListener() {
               @Override
               public void appended(long term, long index) {}
 
               @Override
               public void refused(ProposalResult.Reason reason, long leader) {
-                runtime.schedule(LOST_MS, () -> again(making, wanted));
+                runtime.schedule(LOST_MS, lost);
               }
             });
   }
 
-  private synchronized void again(Making making, Wanted wanted) {
-    if (wanted.isWanted()) {
-      send(making, wanted);
-    }
-  }
+  // ------------------------------------------------------------------------------------------ now and then
 
   private void keepLater() {
     if (keeping == null) {
@@ -464,7 +532,7 @@ public final class Places {
     lent.tidy();
     if (!asked.isEmpty() && !stopped) {
       // If it is lost, the next one will do.
-      send(() -> new Command.KeepPlaces(clock.nowMs(), self), () -> false);
+      send(new Command.KeepPlaces(clock.nowMs(), self), () -> {});
       keepLater();
     }
   }
@@ -510,7 +578,7 @@ public final class Places {
 
     @Override
     public void report(long number, Command.Ref run, String effect, long passes) {
-      send(() -> new Command.PassPlace(clock.nowMs(), self, number, run, effect, passes), () -> asked.containsKey(number));
+      Places.this.report(number, run, effect, passes);
     }
 
     @Override
@@ -544,8 +612,10 @@ public final class Places {
       if (place.question == Question.INHERITED) {
         lent.givenTo(place.number, place.run, place.effect);
       }
-      sweepLater();
-      if (left.getOrDefault(place.run.run(), List.of()).contains(place)) {
+      if (place.entry.key().isEmpty()) {
+        sweepLater();
+      }
+      if (place.maySleep && left.getOrDefault(place.run.run(), List.of()).contains(place)) {
         // Its run was woken in this moment.
         place.keepForAWhile();
       }

@@ -260,6 +260,9 @@ final class RunHost {
       }
       if (current != null && current.isBy(by)) {
         current.confirmed(branch, first, entries.getLast().position());
+        if (branch != null && branch.waitsForPlace()) {
+          return;
+        }
       } else {
         if (branch != null && branch.journal().hasActed()) {
           discardAndRebuild("the journal holds what another thread has computed");

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.run;
 
 import io.raftoral.raft.driver.Group;
+import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
@@ -87,11 +88,12 @@ public final class Runs {
       LatencyRecorder.All latencies,
       String clusterId) {
     types = capabilities.types();
+    Lingering lingering = new Lingering(runtime);
     services =
         new RunServices(
             config, runtime, proposer, ownership, new EffectGuard(runtime, Mandate.of(group, ownership), config.leaseMarginMs()),
-            new Places(runtime, ownership, clock, capabilities, reader, config.busyEffects()),
-            new Laggards(runtime, config.shadowLagMs()), new Lingering(runtime), latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes);
+            new Places(runtime, ownership, clock, capabilities, reader, lingering, config.busyEffects()),
+            new Laggards(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes);
     sleeping = new SleepingRuns(services, hosts.values());
     watchdog = new Watchdog(services, hosts.values());
     retention = new Retention(services);
@@ -246,15 +248,12 @@ public final class Runs {
     }
   }
 
-  /** What was applied last has changed these runs, which have these revisions now. */
-  public void revisions(Map<Long, Long> revisions) {
-    revisions.forEach(
-        (run, revision) -> {
-          RunHost host = applying(run);
-          if (host != null) {
-            host.revision(revision);
-          }
-        });
+  /** What was applied last has changed a run, which has this revision now. */
+  public void revised(long run, long revision) {
+    RunHost host = applying(run);
+    if (host != null) {
+      host.revision(revision);
+    }
   }
 
   /** That node leads, as far as this one knows. */
@@ -364,6 +363,11 @@ public final class Runs {
   }
 
   // ------------------------------------------------------------------------------------------- any thread
+
+  /** The state could not be read. If that was for a workflow's code, it is not to hear of it: the fault is this node's. */
+  public static void readFailed(StorageException failure) {
+    Branch.readFailed(failure);
+  }
 
   /** Rule <b>Transfer</b>: stops the effects of this activation for good. Returns its term, 0 if there is none. */
   public long handOver() {
@@ -517,6 +521,12 @@ public final class Runs {
   /** For how long the first of them has not gone on, in milliseconds; 0 if there is none. */
   public long longestBlockedMs() {
     return watchdog.longestBlockedMs();
+  }
+
+  /** Whether this one has a replica in memory. Any thread. */
+  public boolean isAwake(String workflowId, long run) {
+    RunHost host = hosts.get(run);
+    return host != null && host.info().workflowId().equals(workflowId);
   }
 
   /** How many runs have a replica in memory. */

@@ -37,8 +37,24 @@ final class SealedOutcomes {
    * @throws PayloadException if it cannot be opened here
    */
   static Outcome open(Envelopes envelopes, Outcome outcome) {
+    if (isPlainStep(outcome)) {
+      return outcome;
+    }
     UnaryOperator<byte[]> value = stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
     return changed(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
+  }
+
+  /** What most outcomes are, on every shadow. */
+  private static boolean isPlainStep(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.Assigned a -> isPlain(a.result());
+      case Outcome.EffectDone e -> isPlain(e.result()) && e.arguments().length + e.input().length == 0;
+      default -> false;
+    };
+  }
+
+  private static boolean isPlain(Result result) {
+    return result instanceof Result.Value value && !Envelopes.isSealed(value.json());
   }
 
   @SuppressWarnings("ReferenceEquality") // what did not change is not copied

@@ -123,6 +123,11 @@ final class WaitingEffects {
     }
   }
 
+  /** Whether about as many are held back as one asks for, or more. */
+  boolean holdsAParty() {
+    return held.size() >= PARTY;
+  }
+
   /** Whether there may be one that the group does not show. */
   boolean hidesAny() {
     return !held.isEmpty() || !inherited.isEmpty();

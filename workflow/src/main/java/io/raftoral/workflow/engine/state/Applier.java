@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
 import com.google.protobuf.ByteString;
-import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -17,7 +16,6 @@ import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * replicated half of At most once, {@linkplain #intentFree one intent a position}. A command that breaks one changes
  * nothing, and is reported.
  *
- * <p>A batch of entries is one batch in the store, with the applied index in it. Confined to the apply thread.
+ * <p>A batch of entries is one batch in the store, with the applied index in it. Confined to the apply thread, but for what an
+ * {@link OpenBatch} has others write.
  */
 public final class Applier {
   private final KeyLayout keys;
   private final IdFilter ids = new IdFilter();
   private final StateWriter writer;
-  private final StateReader reader;
   private final Signals signals;
   private final ScheduleState schedules;
   private final Starts starts;
@@ -42,14 +40,13 @@ public final class Applier {
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
 
-  /** The runs that the last batch has changed, with their revisions. */
-  private Map<Long, Long> revisions = Map.of();
+  /** The runs that the last entries have changed. */
+  private List<OpenRun> revised = List.of();
 
   /** Opens what {@code store} has of a group. */
   public Applier(KeyLayout keys, StateStore store) {
     this.keys = keys;
     writer = new StateWriter(keys, store, ids);
-    reader = new StateReader(keys, store, ids);
     signals = new Signals(writer);
     queues = new QueueState(writer, signals);
     schedules = new ScheduleState(writer, signals, queues);
@@ -78,9 +75,9 @@ public final class Applier {
     writer.meta = writer.meta.applied(new SnapshotMetadata(0, 0, members));
   }
 
-  /** Reads of what was applied, for any thread. */
-  public StateReader reader() {
-    return reader;
+  /** Reads of what was applied, for any thread; {@code current} is the store, or {@linkplain OpenBatch#store stands for it}. */
+  public StateReader reader(StateStore current) {
+    return new StateReader(keys, current, ids);
   }
 
   /** What is true of the state as a whole. */
@@ -113,18 +110,36 @@ public final class Applier {
     return writer.owners;
   }
 
-  /** The runs that the last batch has changed and not ended, by number, with their revisions after it. */
-  public Map<Long, Long> revisions() {
-    return revisions;
+  /** Hears of runs that were changed. */
+  @FunctionalInterface
+  public interface Revisions {
+    /** The run with this number has this revision now. */
+    void revised(long run, long revision);
+  }
+
+  /** Tells of the runs that the last entries have changed and not ended. */
+  public void revisions(Revisions told) {
+    for (OpenRun run : revised) {
+      if (!run.ended()) {
+        told.revised(run.info.run(), run.revision());
+      }
+    }
   }
 
   /**
-   * Applies entries.
+   * Applies entries, and writes what they have changed.
    *
    * @return what follows, in the order of the log
    * @throws UnknownCommandException if one is of a kind or version that this release does not know; the node must stop
    */
   public List<Applied> apply(List<Committed> entries) {
+    List<Applied> events = gather(entries);
+    write();
+    return events;
+  }
+
+  /** Applies entries as a further part of the batch that is {@linkplain #write written} next. */
+  List<Applied> gather(List<Committed> entries) {
     List<Applied> events = new ArrayList<>();
     writer.events = events;
     groupChanged = false;
@@ -147,9 +162,19 @@ public final class Applier {
       }
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
     }
-    queues.write();
-    revisions = writer.write(applied);
+    writer.meta = writer.meta.applied(applied);
+    revised = writer.takeRevised();
     return events;
+  }
+
+  /** Whether the batch has changed so much that it is to be written. */
+  boolean hasGatheredMuch() {
+    return writer.hasMuch();
+  }
+
+  void write() {
+    queues.write();
+    writer.write();
   }
 
   private void apply(Command command) {
@@ -198,7 +223,7 @@ public final class Applier {
       case Command.ChangeQueue change -> queues.change(change);
       case Command.QueueDue due -> queues.due(due);
       case Command.AskPlace ask -> queues.places().ask(ask);
-      case Command.ReturnPlace back -> queues.places().giveBack(back);
+      case Command.ReturnPlace back -> queues.places().giveBack(back.holder(), back.numbers());
       case Command.PassPlace pass -> queues.places().passed(pass);
       case Command.KeepPlaces keep -> queues.places().keep(keep);
       case Command.LosePlaces lose -> queues.places().lose(lose);
@@ -280,10 +305,7 @@ public final class Applier {
     }
     run.branch(c.branch(), head);
     run.advanced(outcomes.size());
-    WorkflowProto.JournalRecord record =
-        step
-            ? Stored.step(c.author(), writer.clockMs(), c.outcomes(), run)
-            : Stored.journal(c.author(), writer.clockMs(), c.outcomes());
+    FieldsOut record = StepCodec.record(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
     Stored.put(writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
     writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
     position = c.first();

@@ -350,11 +350,12 @@ public sealed interface Command {
    * A process wants a place of a queue for a side effect that it is about to run.
    *
    * @param number counts what the process has asked for
+   * @param returned places that it {@linkplain ReturnPlace gives back} first
    */
-  record AskPlace(long timeMs, Holder holder, long number, QueueEntry entry, Ref run, String effect) implements Command {}
+  record AskPlace(long timeMs, Holder holder, long number, QueueEntry entry, Ref run, String effect, List<Long> returned) implements Command {}
 
-  /** The body of the effect has returned, or will not run. */
-  record ReturnPlace(long timeMs, Holder holder, long number) implements Command {}
+  /** The bodies of effects have returned, or will not run. */
+  record ReturnPlace(long timeMs, Holder holder, List<Long> numbers) implements Command {}
 
   /**
    * A process has passed a place that was lent to it from one of its effects to another, and this one has had it last. The same for a

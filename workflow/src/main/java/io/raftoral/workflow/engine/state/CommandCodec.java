@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
@@ -29,6 +30,14 @@ public final class CommandCodec {
 
   /** The bytes of a command. */
   public static byte[] encode(Command command) {
+    return switch (command) {
+      case Command.Checkpoint checkpoint -> StepCodec.encode(version(command), checkpoint);
+      case Command.AskPlace ask -> StepCodec.encode(version(command), ask);
+      default -> message(command).toByteArray();
+    };
+  }
+
+  private static WorkflowProto.Command message(Command command) {
     WorkflowProto.Command.Builder builder =
         WorkflowProto.Command.newBuilder().setVersion(version(command)).setTimeMs(command.timeMs());
     switch (command) {
@@ -67,15 +76,7 @@ public final class CommandCodec {
         a.types().forEach(type -> assign.addTypes(Stored.type(type)));
         builder.setAssign(assign);
       }
-      case Command.Checkpoint c ->
-          builder.setCheckpoint(
-              WorkflowProto.Checkpoint.newBuilder()
-                  .setRun(ref(c.run(), c.slot()))
-                  .setBranch(Stored.branch(c.branch()))
-                  .setBy(Stored.by(c.author()))
-                  .setBase(c.base())
-                  .setFirst(c.first())
-                  .addAllOutcomes(c.outcomes()));
+      case Command.Checkpoint _, Command.AskPlace _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
       case Command.Intent i ->
           builder.setIntent(
               WorkflowProto.Intent.newBuilder()
@@ -133,16 +134,8 @@ public final class CommandCodec {
       case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.wanted()));
       case Command.ChangeQueue change -> builder.setChangeQueue(QueueCodec.encode(change.wanted()));
       case Command.QueueDue due -> builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
-      case Command.AskPlace ask ->
-          builder.setAskPlace(
-              WorkflowProto.AskPlace.newBuilder()
-                  .setHolder(ask.holder().encode())
-                  .setNumber(ask.number())
-                  .setEntry(QueueCodec.encode(ask.entry()))
-                  .setRun(ref(ask.run().run(), ask.run().slot()))
-                  .setEffect(ask.effect()));
       case Command.ReturnPlace back ->
-          builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).setNumber(back.number()));
+          builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).addAllNumbers(back.numbers()));
       case Command.PassPlace pass ->
           builder.setPassPlace(
               WorkflowProto.PassPlace.newBuilder()
@@ -189,7 +182,7 @@ public final class CommandCodec {
       case Command.Enroll e -> builder.setRoster(e.roster().encode());
       case Command.Wake w -> builder.setWake(WorkflowProto.Wake.newBuilder().setRun(ref(w.run(), w.slot())));
     }
-    return builder.build().toByteArray();
+    return builder.build();
   }
 
   /** The oldest version that understands a command as it is written now. */
@@ -234,9 +227,15 @@ public final class CommandCodec {
    * @throws UnknownCommandException if this release cannot apply it
    */
   static Command decode(byte[] bytes, int at, int length) {
+    ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes, at, length);
+    Command ofStep = StepCodec.command(encoded);
+    return ofStep != null ? ofStep : decode(encoded);
+  }
+
+  private static Command decode(ByteString encoded) {
     WorkflowProto.Command command;
     try {
-      command = Stored.parse(WorkflowProto.Command.parser(), UnsafeByteOperations.unsafeWrap(bytes, at, length));
+      command = Stored.parse(WorkflowProto.Command.parser(), encoded);
     } catch (InvalidProtocolBufferException malformed) {
       throw new UnknownCommandException("a command that cannot be read (" + malformed.getMessage() + ")");
     }
@@ -399,10 +398,11 @@ public final class CommandCodec {
             a.getNumber(),
             QueueCodec.decode(a.getEntry()),
             new Command.Ref(a.getRun().getRun(), a.getRun().getSlot()),
-            a.getEffect());
+            a.getEffect(),
+            a.getReturnedList());
       }
       case RETURN_PLACE ->
-          new Command.ReturnPlace(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumber());
+          new Command.ReturnPlace(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
       case PASS_PLACE -> {
         WorkflowProto.PassPlace p = command.getPassPlace();
         Command.Ref run = new Command.Ref(p.getRun().getRun(), p.getRun().getSlot());

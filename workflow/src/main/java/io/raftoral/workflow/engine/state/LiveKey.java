@@ -24,6 +24,9 @@ final class LiveKey {
   /** Under which {@link LiveKeys} has it. */
   long number = NOWHERE;
 
+  /** Whether the writer was given it under that. */
+  boolean isWritten;
+
   /** Those that wait with one priority. */
   static final class Line {
     final int priority;
@@ -52,6 +55,7 @@ final class LiveKey {
   static LiveKey decode(String name, long number, QueueKey in) {
     LiveKey key = new LiveKey(name);
     key.number = number;
+    key.isWritten = true;
     key.running = in.getRunning();
     for (QueueKey.Line stored : in.getLinesList()) {
       Line line = new Line(stored.getPriority(), stored.getFirstTicket());

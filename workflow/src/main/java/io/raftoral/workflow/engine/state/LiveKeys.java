@@ -76,12 +76,14 @@ final class LiveKeys {
   void remove(LiveQueue queue, LiveKey key) {
     if (key.number == LiveKey.NAMED) {
       queue.namedKeys--;
-      writer.delete(queue.keys.key(key.name));
     } else if (key.number != LiveKey.NOWHERE) {
       numbered--;
       queue.numberedKeys.remove(key.name);
-      writer.delete(queue.keys.key(key.number));
     }
+    if (key.isWritten) {
+      writer.delete(key.number == LiveKey.NAMED ? queue.keys.key(key.name) : queue.keys.key(key.number));
+    }
+    key.isWritten = false;
     key.number = LiveKey.NOWHERE;
     queue.changedKeys.remove(key.name);
   }
@@ -89,6 +91,7 @@ final class LiveKeys {
   /** Writes what the batch has changed: a busy key changes with every run, and is written once. */
   void write(LiveQueue queue) {
     for (LiveKey key : queue.changedKeys.values()) {
+      key.isWritten = true;
       if (key.number == LiveKey.NAMED) {
         byte[] named = queue.keys.key(key.name);
         writer.put(named, key.encode().build().toByteArray());

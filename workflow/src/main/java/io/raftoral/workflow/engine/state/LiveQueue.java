@@ -5,13 +5,10 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.wire.QueueCodec;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +44,9 @@ final class LiveQueue {
   private final int[] ready = new int[QueueEntry.LAST + 1];
   long dueMs = NEVER;
 
+  /** Whether the present command has changed it, and it has yet to be looked at. */
+  boolean isTouched;
+
   /** How its places were lent after the last command. */
   Lending lent = Lending.NOT;
 
@@ -59,11 +59,11 @@ final class LiveQueue {
   private long effects;
 
   /**
-   * The first turns of each priority with the keys whose they are, as far as they are known. Not stored, as the next field: a queue is
+   * The first turns of each priority, in order, with the keys whose they are, as far as they are known. Not stored, as the next field: a queue is
    * walked once for many of them.
    */
-  private final List<TreeMap<Long, String>> firstTurns =
-      Stream.generate(() -> new TreeMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
+  private final List<LinkedHashMap<Long, String>> firstTurns =
+      Stream.generate(() -> new LinkedHashMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
 
   /** Its keys that {@linkplain LiveKeys have numbers}, by name. */
   final Map<String, LiveKey> numberedKeys = new HashMap<>();
@@ -274,14 +274,14 @@ final class LiveQueue {
     ready[priority]--;
   }
 
-  /** The first turns of a priority; none are known if there are some and this is empty. */
-  SortedMap<Long, String> firstTurns(int priority) {
-    return Collections.unmodifiableSortedMap(firstTurns.get(priority));
+  /** The first turn of a priority, with the key whose it is; null if it has none, or that is not known. */
+  Map.@Nullable Entry<Long, String> firstTurn(int priority) {
+    return firstTurns.get(priority).firstEntry();
   }
 
   /** The next turn after those that are known. Returns whether there is room for more. */
   boolean learn(int priority, long turn, String key) {
-    TreeMap<Long, String> known = firstTurns.get(priority);
+    Map<Long, String> known = firstTurns.get(priority);
     if (known.size() < MAX_KNOWN) {
       known.put(turn, key);
       turnsFrom[priority] = turn + 1;

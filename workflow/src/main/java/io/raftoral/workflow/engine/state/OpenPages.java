@@ -90,6 +90,11 @@ final class OpenPages {
     }
   }
 
+  /** How many the batch has changed. */
+  int changed() {
+    return changed.size();
+  }
+
   /** Adds what has changed to the batch, which is written next. */
   void write(StateStore.Batch batch) {
     for (Open each : changed) {

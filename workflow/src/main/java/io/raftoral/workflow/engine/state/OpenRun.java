@@ -24,6 +24,11 @@ final class OpenRun {
   /** Replaced if it has waited in a queue and begins. */
   RunInfo info;
 
+  /** Whether {@link StateWriter} has it among those that it is to write, and to tell of. */
+  boolean isUnwritten;
+
+  boolean isRevised;
+
   private BranchHead main;
 
   /** All branches but the main one. Few runs have any: there is no map before the first, here and below. */

@@ -234,6 +234,11 @@ public sealed interface Outcome {
 
   /** The outcome as it stands in commands and in the store. */
   default byte[] encode() {
+    byte[] ofStep = StepCodec.encode(this);
+    return ofStep != null ? ofStep : message().toByteArray();
+  }
+
+  private WorkflowProto.Outcome message() {
     WorkflowProto.Outcome.Builder builder = WorkflowProto.Outcome.newBuilder();
     switch (this) {
       case Assigned a ->
@@ -303,11 +308,16 @@ public sealed interface Outcome {
           builder.setVersionMarked(
               WorkflowProto.VersionMarked.newBuilder().setChangeId(v.changeId()).setVersion(v.version()));
     }
-    return builder.build().toByteArray();
+    return builder.build();
   }
 
   /** The opposite of {@link #encode}. */
   static Outcome decode(ByteString bytes) {
+    Outcome ofStep = StepCodec.outcome(bytes);
+    return ofStep != null ? ofStep : parse(bytes);
+  }
+
+  private static Outcome parse(ByteString bytes) {
     WorkflowProto.Outcome outcome;
     try {
       outcome = Stored.parse(WorkflowProto.Outcome.parser(), bytes);

@@ -1,13 +1,11 @@
 package io.raftoral.workflow.engine.state;
 
-import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.state.EffectPlace.Question;
+import io.raftoral.workflow.engine.state.EffectPlace.Taken;
 import io.raftoral.workflow.wire.Holder;
-import io.raftoral.workflow.wire.QueueCodec;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Places of queues that side effects ask for before they run. They belong to the process in which the effect runs, and not to its
@@ -20,12 +18,18 @@ final class PlaceState {
   private final QueueState queues;
   private final QueueLines lines;
   private final PlaceHolders holders;
+  private final YoungRecords<EffectPlace, Question> questions;
+  private final YoungRecords<InQueue, Taken> taken;
+
+  private record InQueue(LiveQueue queue, EffectPlace place) {}
 
   PlaceState(StateWriter writer, QueueState queues, QueueLines lines) {
     this.writer = writer;
     this.queues = queues;
     this.lines = lines;
     holders = new PlaceHolders(writer);
+    questions = new YoungRecords<>(writer, this::key, Question::encode, Question::decode);
+    taken = new YoungRecords<>(writer, in -> in.queue.keys.place(in.place.ref()), Taken::encode, Taken::decode);
   }
 
   /**
@@ -75,7 +79,7 @@ final class PlaceState {
     writer.each(
         writer.keys.placesAskedBy(holder),
         (place, value) -> {
-          LiveQueue queue = queues.find(Stored.parse(WorkflowProto.AskedPlace.parser(), value).getEntry().getQueue());
+          LiveQueue queue = queues.find(Question.decode(value).entry().queue());
           long keptMs = queue == null ? 0 : silenceMs(queue);
           if (silentMs >= keptMs) {
             lost.add(place);
@@ -85,7 +89,7 @@ final class PlaceState {
           }
         });
     for (byte[] place : lost) {
-      release(ref(holder, QueueKeys.number(place)));
+      release(new EffectPlace(holder, QueueKeys.number(place)));
     }
     holders.left(holder, held, left[0], left[1]);
     if (!lost.isEmpty()) {
@@ -95,24 +99,15 @@ final class PlaceState {
 
   // ---------------------------------------------------------------------------------------------- places
 
-  private static byte[] ref(Holder holder, long number) {
-    return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
-  }
-
-  private static Holder holder(byte[] ref) {
-    ByteBuffer in = ByteBuffer.wrap(ref);
-    return new Holder(in.getLong(), in.getLong());
-  }
-
-  private byte[] key(byte[] ref) {
-    return writer.keys.placeAsked(holder(ref), QueueKeys.number(ref));
+  private byte[] key(EffectPlace place) {
+    return writer.keys.placeAsked(place.holder(), place.number());
   }
 
   void ask(Command.AskPlace a) {
-    byte[] ref = ref(a.holder(), a.number());
-    byte[] key = key(ref);
+    giveBack(a.holder(), a.returned());
+    EffectPlace place = new EffectPlace(a.holder(), a.number());
     long highest = holders.highest(a.holder());
-    if (a.number() <= highest && writer.get(key) != null) {
+    if (a.number() <= highest && questions.get(place) != null) {
       return;
     }
     QueueEntry entry = a.entry();
@@ -122,22 +117,17 @@ final class PlaceState {
       return;
     }
     if (a.number() / RecordPage.SIZE > highest / RecordPage.SIZE) {
-      writer.beginsPage(key);
-      writer.beginsPage(queue.keys.place(ref));
+      writer.beginsPage(key(place));
+      writer.beginsPage(queue.keys.place(place.ref()));
     }
     holders.asked(a.holder(), a.number(), silenceMs(queue));
-    WorkflowProto.AskedPlace.Builder asked =
-        WorkflowProto.AskedPlace.newBuilder()
-            .setEntry(QueueCodec.encode(entry))
-            .setRun(WorkflowProto.RunRef.newBuilder().setRun(a.run().run()).setSlot(a.run().slot()))
-            .setEffect(a.effect())
-            .setSinceMs(writer.clockMs());
-    if (lines.beginsAtOnce(queue, entry.key())) {
-      give(queue, ref, asked, 0);
+    boolean atOnce = lines.beginsAtOnce(queue, entry.key());
+    Question question = new Question(entry, a.run(), a.effect(), writer.clockMs(), atOnce ? 0 : queue.nextTicket(), atOnce, false, 0);
+    questions.add(place, question);
+    if (atOnce) {
+      give(queue, place, question, 0);
     } else {
-      long ticket = queue.nextTicket();
-      writer.putNew(key, asked.setTicket(ticket).build().toByteArray());
-      lines.add(queue, entry, ticket, ref);
+      lines.add(queue, entry, question.ticket(), place.ref());
       queue.waitingEffects++;
     }
     queues.touch(queue);
@@ -145,25 +135,24 @@ final class PlaceState {
 
   /** A run is to sleep until its effects have these places. Returns whether all of them are still to come. */
   boolean sleeps(RunInfo run, Holder holder, List<Long> numbers) {
-    List<WorkflowProto.AskedPlace> waiting = new ArrayList<>();
+    List<Question> waiting = new ArrayList<>();
     for (long number : numbers) {
-      byte[] stored = writer.get(writer.keys.placeAsked(holder, number));
-      WorkflowProto.AskedPlace asked = stored == null ? null : Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
-      if (asked == null || asked.getGiven()) {
+      Question question = questions.get(new EffectPlace(holder, number));
+      if (question == null || question.given()) {
         return false;
       }
       // Another run may have asked the question, and left it to this one.
-      waiting.add(asked.toBuilder().setSleeps(true).setRun(WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot())).build());
+      waiting.add(question.awaitedBy(new Command.Ref(run.run(), run.slot())));
     }
     for (int i = 0; i < numbers.size(); i++) {
-      writer.put(writer.keys.placeAsked(holder, numbers.get(i)), waiting.get(i).toByteArray());
+      questions.replace(new EffectPlace(holder, numbers.get(i)), waiting.get(i));
     }
     return true;
   }
 
   /** An effect has its place, or has to ask again: that is for its run to do. */
-  private void wake(WorkflowProto.AskedPlace asked) {
-    OpenRun run = asked.getSleeps() ? writer.open(asked.getRun().getSlot(), asked.getRun().getRun()) : null;
+  private void wake(Question question) {
+    OpenRun run = question.sleeps() ? writer.open(question.run().slot(), question.run().run()) : null;
     if (run != null && run.asleep()) {
       writer.touch(run);
     }
@@ -172,100 +161,84 @@ final class PlaceState {
   /** It is an effect's turn. */
   void given(LiveQueue queue, QueueLines.Next next) {
     queue.waitingEffects--;
-    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), writer.present(key(next.ref())));
-    wake(asked);
-    give(queue, next.ref(), asked.toBuilder(), next.behind());
+    EffectPlace place = EffectPlace.of(next.ref());
+    Question question = questions.get(place);
+    if (question == null) {
+      throw new IllegalStateException(place + " waits in queue " + queue.name + " and was not asked for");
+    }
+    wake(question);
+    questions.replace(place, question.answered());
+    give(queue, place, question, next.behind());
   }
 
   /** An effect has a place that the queue counts already; so many wait behind it in its line. */
-  private void give(LiveQueue queue, byte[] ref, WorkflowProto.AskedPlace.Builder asked, long behind) {
-    String key = asked.getEntry().getKey();
-    writer.put(key(ref), asked.setGiven(true).build().toByteArray());
-    writer.putNew(
-        queue.keys.place(ref),
-        WorkflowProto.QueuePlace.newBuilder()
-            .setRun(asked.getRun())
-            .setKey(key)
-            .setSinceMs(writer.clockMs())
-            .setEffect(asked.getEffect())
-            .build()
-            .toByteArray());
+  private void give(LiveQueue queue, EffectPlace place, Question question, long behind) {
+    String key = question.entry().key();
+    taken.add(new InQueue(queue, place), new Taken(question.run(), question.effect(), key, writer.clockMs()));
     // Passing it on must not undo what keys and priorities have decided.
     Lending lending = key.isEmpty() && behind == queue.waiting ? queue.lending() : Lending.NOT;
-    writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), true, lending));
+    writer.events.add(new Applied.PlaceGiven(place.holder(), place.number(), true, lending));
   }
 
   /** Counts the effects that have had a place since, and shows the last one with it, or with the question if that is not answered yet. */
   void passed(Command.PassPlace p) {
-    byte[] ref = ref(p.holder(), p.number());
-    byte[] stored = writer.get(key(ref));
-    WorkflowProto.AskedPlace asked = stored == null ? null : Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
-    WorkflowProto.RunRef run = WorkflowProto.RunRef.newBuilder().setRun(p.run().run()).setSlot(p.run().slot()).build();
-    if (asked != null && !asked.getGiven()) {
+    EffectPlace place = new EffectPlace(p.holder(), p.number());
+    Question question = questions.get(place);
+    if (question != null && !question.given()) {
       // News that comes late must not have another run woken than the one that sleeps.
-      if (!asked.getSleeps()) {
-        writer.put(key(ref), asked.toBuilder().setRun(run).setEffect(p.effect()).build().toByteArray());
+      if (!question.sleeps()) {
+        questions.replace(place, question.inheritedBy(p.run(), p.effect()));
       }
       return;
     }
-    LiveQueue queue = asked == null ? null : queues.find(asked.getEntry().getQueue());
-    byte[] held = queue == null ? null : writer.get(queue.keys.place(ref));
-    if (asked == null || queue == null || held == null || p.passes() < asked.getPasses()) {
+    LiveQueue queue = question == null ? null : queues.find(question.entry().queue());
+    Taken before = queue == null ? null : taken.get(new InQueue(queue, place));
+    if (question == null || queue == null || before == null || p.passes() < question.passes()) {
       return;
     }
-    writer.put(key(ref), asked.toBuilder().setPasses(p.passes()).build().toByteArray());
-    writer.put(
-        queue.keys.place(ref),
-        Stored.parse(WorkflowProto.QueuePlace.parser(), held).toBuilder()
-            .setRun(run)
-            .setSinceMs(writer.clockMs())
-            .setEffect(p.effect())
-            .build()
-            .toByteArray());
-    queue.begun += p.passes() - asked.getPasses();
+    questions.replace(place, question.passedOn(p.passes()));
+    taken.replace(new InQueue(queue, place), new Taken(p.run(), p.effect(), before.key(), writer.clockMs()));
+    queue.begun += p.passes() - question.passes();
     queues.touch(queue);
   }
 
-  void giveBack(Command.ReturnPlace r) {
-    byte[] ref = ref(r.holder(), r.number());
-    if (release(ref)) {
-      holders.seen(r.holder(), 1);
+  void giveBack(Holder holder, List<Long> numbers) {
+    for (int i = 0; i < numbers.size(); i++) {
+      if (release(new EffectPlace(holder, numbers.get(i)))) {
+        holders.seen(holder, 1);
+      }
     }
   }
 
   /** An operator wants nobody to wait who does: the effect asks again. */
   void purged(byte[] ref) {
-    if (release(ref)) {
-      holders.seen(holder(ref), 1);
-      writer.events.add(new Applied.PlaceGiven(holder(ref), QueueKeys.number(ref), false, Lending.NOT));
+    EffectPlace place = EffectPlace.of(ref);
+    if (release(place)) {
+      holders.seen(place.holder(), 1);
+      writer.events.add(new Applied.PlaceGiven(place.holder(), place.number(), false, Lending.NOT));
     }
   }
 
   /** Whether there was such a place, or somebody waited for it. */
-  private boolean release(byte[] ref) {
-    byte[] key = key(ref);
-    byte[] stored = writer.get(key);
-    if (stored == null) {
+  private boolean release(EffectPlace place) {
+    Question question = questions.take(place);
+    if (question == null) {
       return false;
     }
-    writer.delete(key);
-    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
-    WorkflowProto.QueueEntry entry = asked.getEntry();
-    LiveQueue queue = queues.find(entry.getQueue());
+    QueueEntry entry = question.entry();
+    LiveQueue queue = queues.find(entry.queue());
     if (queue == null) {
       return true;
     }
-    if (!asked.getGiven()) {
-      wake(asked);
-      lines.remove(queue, entry.getKey(), entry.getPriority(), asked.getTicket());
+    if (!question.given()) {
+      wake(question);
+      lines.remove(queue, entry.key(), entry.priority(), question.ticket());
       queue.waitingEffects--;
       queues.touch(queue);
       return true;
     }
-    byte[] place = queue.keys.place(ref);
-    if (writer.get(place) != null) {
-      writer.delete(place);
-      lines.freeOfEffect(queue, entry.getKey());
+    if (taken.take(new InQueue(queue, place)) != null) {
+      lines.freeOfEffect(queue, entry.key());
       queues.touch(queue);
     }
     return true;

@@ -4,10 +4,9 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashSet;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 
 /**
  * Who waits in queues, and whose turn it is. Knows nothing of what waits but a reference that its owner understands.
@@ -25,9 +24,26 @@ final class QueueLines {
   private final StateWriter writer;
   private final LiveKeys keys;
 
+  /** Who waits under a ticket. Those of runs go right to their pages, where others look whether a run waits. */
+  private final YoungRecords<Ticket, byte[]> tickets;
+
+  /** Of which key a line is that has a turn. */
+  private final YoungRecords<Turn, String> turns;
+
+  private record Ticket(LiveQueue queue, long number) {}
+
+  private record Turn(LiveQueue queue, int priority, long number) {}
+
   QueueLines(StateWriter writer, LiveKeys keys) {
     this.writer = writer;
     this.keys = keys;
+    tickets = new YoungRecords<>(writer, ticket -> ticket.queue.keys.ticket(ticket.number), ref -> ref, ref -> ref);
+    turns =
+        new YoungRecords<>(
+            writer,
+            turn -> turn.queue.keys.turn(turn.priority, turn.number),
+            key -> key.getBytes(StandardCharsets.UTF_8),
+            key -> new String(key, StandardCharsets.UTF_8));
   }
 
   /**
@@ -53,7 +69,14 @@ final class QueueLines {
 
   /** Somebody waits from now on. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
-    putNumbered(queue.keys.ticket(ticket), ref);
+    if (ticket % RecordPage.SIZE == 0) {
+      writer.beginsPage(queue.keys.ticket(ticket));
+    }
+    if (QueueKeys.isRun(ref)) {
+      writer.put(queue.keys.ticket(ticket), ref);
+    } else {
+      tickets.add(new Ticket(queue, ticket), ref);
+    }
     LiveKey key = keys.get(queue, entry.key());
     LiveKey.Line line = key.line(entry.priority());
     if (line == null) {
@@ -74,7 +97,7 @@ final class QueueLines {
     keys.changed(queue, key);
   }
 
-  /** Puts a record whose key ends with the highest ticket or turn so far. */
+  /** Puts a record whose key ends with the highest ticket so far. */
   private void putNumbered(byte[] key, byte[] value) {
     if (QueueKeys.number(key) % RecordPage.SIZE == 0 && KeyLayout.isPaged(key)) {
       writer.beginsPage(key);
@@ -85,12 +108,12 @@ final class QueueLines {
   /** Somebody does not wait any more, and gets no place. */
   void remove(LiveQueue queue, String keyName, int priority, long ticket) {
     LiveKey key = keys.get(queue, keyName);
-    remove(queue, key, Objects.requireNonNull(key.line(priority)), ticket);
+    tickets.remove(new Ticket(queue, ticket));
+    leave(queue, key, Objects.requireNonNull(key.line(priority)), ticket);
     keys.changed(queue, key);
   }
 
-  private void remove(LiveQueue queue, LiveKey key, LiveKey.Line line, long ticket) {
-    writer.delete(queue.keys.ticket(ticket));
+  private void leave(LiveQueue queue, LiveKey key, LiveKey.Line line, long ticket) {
     if (line.hasRecord(ticket)) {
       writer.delete(queue.keys.line(key.name, line.priority, ticket));
     }
@@ -130,7 +153,7 @@ final class QueueLines {
     long eldest = Long.MAX_VALUE;
     for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && (forTheEldest || next == 0); priority++) {
       if (queue.ready(priority) > 0) {
-        long turn = forTheEldest ? firstTurns(queue, priority).firstKey() : 0;
+        long turn = forTheEldest ? firstTurn(queue, priority).getKey() : 0;
         if (turn < eldest) {
           eldest = turn;
           next = priority;
@@ -140,14 +163,14 @@ final class QueueLines {
     return next;
   }
 
-  /** The first turns of a priority, which has some. */
-  private SortedMap<Long, String> firstTurns(LiveQueue queue, int priority) {
-    if (queue.firstTurns(priority).isEmpty()) {
+  /** The first turn of a priority, which has some, with the key whose it is. */
+  private Map.Entry<Long, String> firstTurn(LiveQueue queue, int priority) {
+    if (queue.firstTurn(priority) == null) {
       writer.scan(
           queue.keys.turns(priority, queue.turnsFrom(priority)),
           (key, value) -> queue.learn(priority, QueueKeys.number(key), new String(value, StandardCharsets.UTF_8)));
     }
-    return queue.firstTurns(priority);
+    return Objects.requireNonNull(queue.firstTurn(priority));
   }
 
   /** The first ticket of a line, in which some wait. */
@@ -170,12 +193,11 @@ final class QueueLines {
 
   /** The first one of the line whose turn is the first of a priority has its place from now on. */
   Next begin(LiveQueue queue, int priority) {
-    SortedMap<Long, String> turns = firstTurns(queue, priority);
-    LiveKey key = keys.get(queue, Objects.requireNonNull(turns.get(turns.firstKey())));
+    LiveKey key = keys.get(queue, firstTurn(queue, priority).getValue());
     LiveKey.Line line = Objects.requireNonNull(key.line(priority));
     long ticket = firstTicket(queue, key, line);
-    byte[] ref = writer.present(queue.keys.ticket(ticket));
-    remove(queue, key, line, ticket);
+    byte[] ref = Objects.requireNonNull(tickets.take(new Ticket(queue, ticket)));
+    leave(queue, key, line, ticket);
     queue.begins(writer.clockMs());
     if (!QueueKeys.isRun(ref)) {
       queue.countEffects(key.name, 1);
@@ -228,14 +250,17 @@ final class QueueLines {
   /** A line goes to the end of those that wait for a place. */
   private long turn(LiveQueue queue, int priority, String key) {
     long turn = queue.addTurn(priority, key);
-    putNumbered(queue.keys.turn(priority, turn), key.getBytes(StandardCharsets.UTF_8));
+    if (turn % RecordPage.SIZE == 0) {
+      writer.beginsPage(queue.keys.turn(priority, turn));
+    }
+    turns.add(new Turn(queue, priority, turn), key);
     return turn;
   }
 
   private void endTurn(LiveQueue queue, LiveKey.Line line) {
     if (line.turn > 0) {
       queue.removeTurn(line.priority, line.turn);
-      writer.delete(queue.keys.turn(line.priority, line.turn));
+      turns.remove(new Turn(queue, line.priority, line.turn));
       line.turn = 0;
     }
   }

@@ -7,7 +7,9 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.wire.Request;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,7 +39,7 @@ final class QueueState {
   private final TreeMap<String, LiveQueue> queues = new TreeMap<>();
 
   /** Queues that the present command has changed: more may begin now. */
-  private final Set<LiveQueue> touched = new LinkedHashSet<>();
+  private final Deque<LiveQueue> touched = new ArrayDeque<>();
 
   /** Queues that the present batch has changed. */
   private final Set<LiveQueue> changed = new LinkedHashSet<>();
@@ -95,7 +97,10 @@ final class QueueState {
 
   /** More may begin. */
   void touch(LiveQueue queue) {
-    touched.add(queue);
+    if (!queue.isTouched) {
+      queue.isTouched = true;
+      touched.addLast(queue);
+    }
     changed.add(queue);
   }
 
@@ -282,8 +287,8 @@ final class QueueState {
     left = MAX_AT_ONCE;
     ended.forEach(this::leave);
     while (!touched.isEmpty()) {
-      LiveQueue queue = touched.iterator().next();
-      touched.remove(queue);
+      LiveQueue queue = touched.removeFirst();
+      queue.isTouched = false;
       long dueMs = move(queue);
       if (dueMs != queue.dueMs || dueMs <= writer.clockMs()) {
         queue.dueMs = dueMs;

@@ -233,7 +233,7 @@ final class Signals {
     Stored.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),
-        Stored.journal(nobody, writer.clockMs(), List.of(outcome)));
+        StepCodec.record(nobody, writer.clockMs(), List.of(outcome), null));
     run.branch(BranchPath.MAIN, new BranchHead(position + 1, nobody, null, BranchHead.NO_TIMER));
     run.advanced(1);
     writer.end(run, status, result, "");

@@ -222,7 +222,7 @@ final class Starts {
       Stored.put(
           writer.batch,
           writer.keys.journal(info.slot(), info.run(), part.branch(), position),
-          Stored.journal(nobody, timeMs, List.of(encoded)));
+          StepCodec.record(nobody, timeMs, List.of(encoded), null));
       head = new BranchHead(position + 1, nobody, null, writer.timer(info, part.branch(), head, position, outcome));
       if (outcome instanceof Outcome.Assigned assigned) {
         run.assigned(assigned, part.branch(), position);

@@ -743,6 +743,6 @@ public sealed class StateReader permits StateWriter {
   final boolean waits(RunInfo info) {
     RunInfo.Queued place = info.origin().queued();
     byte[] waiting = place == null ? null : get(keys.ofQueue(place.entry().queue()).ticket(place.ticket()));
-    return waiting != null && ByteBuffer.wrap(waiting).getLong() == info.run();
+    return waiting != null && QueueKeys.isRun(waiting) && ByteBuffer.wrap(waiting).getLong() == info.run();
   }
 }

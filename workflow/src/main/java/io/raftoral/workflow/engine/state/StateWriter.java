@@ -35,6 +35,9 @@ final class StateWriter extends StateReader {
   /** About how much open runs may take in memory between batches, in bytes. */
   private static final long MAX_BYTES = 32 << 20;
 
+  /** So many changed keys, runs and pages are much for one batch. */
+  private static final int MUCH = 1_024;
+
   final StateStore.Batch batch;
 
   private final IdFilter ids;
@@ -44,6 +47,9 @@ final class StateWriter extends StateReader {
 
   /** The same for records that share keys of the store. */
   private final OpenPages pages;
+
+  /** Records that the pages have yet to get. */
+  private final List<YoungRecords<?, ?>> young = new ArrayList<>();
 
   /** Ranges that the batch has deleted: their ends by their beginnings. They do not overlap, and stay empty. */
   private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
@@ -55,6 +61,9 @@ final class StateWriter extends StateReader {
 
   /** Runs that the batch has changed, by number. */
   private final Map<Long, OpenRun> changed = new LinkedHashMap<>();
+
+  /** Those of them that were changed since somebody has {@linkplain #takeRevised asked}. */
+  private List<OpenRun> revised = new ArrayList<>();
 
   /** Runs that the present command has ended, and that schedules have started. */
   private List<RunInfo> endedOfSchedules = new ArrayList<>();
@@ -122,6 +131,7 @@ final class StateWriter extends StateReader {
   @Override
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
+      young.forEach(YoungRecords::settle);
       pages.scan(range, visitor);
       return;
     }
@@ -160,6 +170,11 @@ final class StateWriter extends StateReader {
     pages.begins(key);
   }
 
+  /** Has these records put on their pages before those are walked over, or written. */
+  void pagesLack(YoungRecords<?, ?> records) {
+    young.add(records);
+  }
+
   /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges, or of pages. */
   void keep(byte[] key) {
     written.keep(key);
@@ -184,14 +199,14 @@ final class StateWriter extends StateReader {
     batch.deleteRange(range.from(), range.to());
   }
 
-  /**
-   * Writes the batch.
-   *
-   * @param applied the prefix of the log that the state contains with it
-   * @return the runs that it has changed and not ended, with their revisions
-   */
-  Map<Long, Long> write(SnapshotMetadata applied) {
-    meta = meta.applied(applied);
+  /** Whether the batch is to end, lest it take much memory, or long to write. */
+  boolean hasMuch() {
+    return written.size() + changed.size() + pages.changed() >= MUCH || cachedBytes > MAX_BYTES;
+  }
+
+  /** Writes the batch. */
+  void write() {
+    young.forEach(YoungRecords::settle);
     written.each(
         (key, last) -> {
           byte[] value = last.value();
@@ -202,11 +217,10 @@ final class StateWriter extends StateReader {
           }
         });
     pages.write(batch);
-    Map<Long, Long> revisions = new LinkedHashMap<>();
     for (OpenRun run : changed.values()) {
       run.write(keys, batch);
+      run.isUnwritten = false;
       if (!run.ended()) {
-        revisions.put(run.info.run(), run.revision());
         cachedBytes += run.growth();
       }
     }
@@ -219,7 +233,6 @@ final class StateWriter extends StateReader {
     while (cachedBytes > MAX_BYTES && cached.size() > 1) {
       uncache(cached.values().iterator().next());
     }
-    return revisions;
   }
 
   // ------------------------------------------------------------------------------------------ the group
@@ -341,7 +354,7 @@ final class StateWriter extends StateReader {
             owners.slot(workflowId, type, version));
     meta = meta.begun();
     OpenRun run = cache(new OpenRun(info));
-    changed.put(info.run(), run);
+    changed(run);
     byte[] id = keys.id(workflowId);
     put(id, numbers(info));
     ids.add(id, meta.openRuns() + meta.endedRuns());
@@ -367,10 +380,29 @@ final class StateWriter extends StateReader {
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(newest.run()).putLong(first).array();
   }
 
+  private void changed(OpenRun run) {
+    if (!run.isRevised) {
+      run.isRevised = true;
+      revised.add(run);
+    }
+    if (!run.isUnwritten) {
+      run.isUnwritten = true;
+      changed.put(run.info.run(), run);
+    }
+  }
+
+  /** The runs that were changed since this was asked last. */
+  List<OpenRun> takeRevised() {
+    List<OpenRun> taken = revised;
+    revised = new ArrayList<>();
+    taken.forEach(run -> run.isRevised = false);
+    return taken;
+  }
+
   /** Something is applied to the run: what was thought of it before no longer holds. */
   void change(OpenRun run) {
     run.touched();
-    changed.put(run.info.run(), run);
+    changed(run);
   }
 
   /** The same, and the run has to look at it: that wakes it. */
@@ -405,7 +437,7 @@ final class StateWriter extends StateReader {
   /** A step is applied to the run, which is awake. */
   void step(OpenRun run) {
     run.stepped();
-    changed.put(run.info.run(), run);
+    changed(run);
   }
 
   /** The run sleeps from now on. */
@@ -415,7 +447,7 @@ final class StateWriter extends StateReader {
       meta = meta.more(0, 0, 1);
     }
     run.rest(wakeMs, activities);
-    changed.put(info.run(), run);
+    changed(run);
     events.add(new Applied.Rested(info, wakeMs));
   }
 

@@ -2,9 +2,7 @@ package io.raftoral.workflow.engine.state;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
@@ -24,8 +22,6 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TypeVersion;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,20 +50,8 @@ final class Stored {
   }
 
   /** Sets {@code key} to {@code record}, which is written into the batch and nowhere before. */
-  static void put(StateStore.Batch batch, byte[] key, MessageLite record) {
-    int length = record.getSerializedSize();
-    batch.put(
-        key,
-        length,
-        (into, at) -> {
-          CodedOutputStream out = CodedOutputStream.newInstance(into, at, length);
-          try {
-            record.writeTo(out);
-          } catch (IOException e) {
-            throw new UncheckedIOException("a record does not have the length that it says", e);
-          }
-          out.checkNoSpaceLeft();
-        });
+  static void put(StateStore.Batch batch, byte[] key, FieldsOut record) {
+    batch.put(key, record.sizeBytes(), record::write);
   }
 
   // ----------------------------------------------------------------------------------------- the group
@@ -340,26 +324,6 @@ final class Stored {
 
   // ------------------------------------------------------------------------------------- what it holds
 
-  /** A record of the journal: outcomes of consecutive positions, by one author. */
-  static WorkflowProto.JournalRecord journal(Author author, long timeMs, List<ByteString> outcomes) {
-    return record(author, timeMs, outcomes).build();
-  }
-
-  /** A record of a step's outcomes, after which {@code run} is as it is now. */
-  static WorkflowProto.JournalRecord step(Author author, long timeMs, List<ByteString> outcomes, OpenRun run) {
-    return record(author, timeMs, outcomes)
-        .setCheckpoints(run.checkpoints())
-        .setRevision(run.revision())
-        .build();
-  }
-
-  private static WorkflowProto.JournalRecord.Builder record(Author author, long timeMs, List<ByteString> outcomes) {
-    return WorkflowProto.JournalRecord.newBuilder()
-        .setBy(by(author))
-        .setTimeMs(timeMs)
-        .addAllOutcome(outcomes);
-  }
-
   /** The entries of a record that are in {@code [from, to)}, at most {@code limit}; {@code last} is its last position. */
   static List<JournalEntry> journal(long last, byte[] bytes, long from, long to, int limit) {
     WorkflowProto.JournalRecord record = parse(WorkflowProto.JournalRecord.parser(), bytes);
@@ -466,6 +430,14 @@ final class Stored {
   }
 
   // ------------------------------------------------------------------------------- parts of many records
+
+  static WorkflowProto.RunRef ref(Command.Ref run) {
+    return WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot()).build();
+  }
+
+  static Command.Ref ref(WorkflowProto.RunRef run) {
+    return new Command.Ref(run.getRun(), run.getSlot());
+  }
 
   static WorkflowProto.By by(Author author) {
     return WorkflowProto.By.newBuilder().setTerm(author.epoch()).setIncarnation(author.incarnation()).build();

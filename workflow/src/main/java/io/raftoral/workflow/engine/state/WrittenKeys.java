@@ -108,6 +108,11 @@ final class WrittenKeys {
     return inOrder.subMap(range.from(), true, range.to(), false);
   }
 
+  /** How many keys the batch has changed. */
+  int size() {
+    return written.size();
+  }
+
   /** Visits all, in any order. */
   void each(BiConsumer<byte[], Written> visitor) {
     written.forEach((key, last) -> visitor.accept(key.bytes, last));

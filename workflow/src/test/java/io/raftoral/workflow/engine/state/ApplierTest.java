@@ -258,15 +258,15 @@ class ApplierTest {
     Applier restored = new Applier(keys, otherStore);
     Command start = new Command.Start(1, neighbour, "type", 1, json("1"));
     restored.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(start)))));
-    assertThat(restored.reader().has("w")).isFalse();
+    assertThat(restored.reader(otherStore).has("w")).isFalse();
 
     StateImage.Staging staging = new StateImage.Staging(keys, otherStore, applier.applied());
     parts(applier.applied()).forEach(staging::add);
     restored.restore(staging);
 
-    assertThat(restored.reader().has("w")).isTrue();
-    assertThat(restored.reader().isOpen("w", run.run())).isTrue();
-    assertThat(restored.reader().has(neighbour)).isFalse();
+    assertThat(restored.reader(otherStore).has("w")).isTrue();
+    assertThat(restored.reader(otherStore).isOpen("w", run.run())).isTrue();
+    assertThat(restored.reader(otherStore).has(neighbour)).isFalse();
   }
 
   private List<byte[]> parts(SnapshotMetadata at) {

@@ -26,6 +26,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -126,6 +127,20 @@ class BatchCutsTest {
     assertThat(StateImage.digest(keys, otherStore)).isEqualTo(StateImage.digest(keys, store));
   }
 
+  @Test
+  void aRunIsNotTakenForASideEffectThatHasItsTicketInAQueueThatWasMadeAnew() {
+    Command put = new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
+    // Run 1 has had ticket 1, and node 1 asks for a place.
+    List<Command> commands =
+        List.of(
+            new Command.Raise(nowMs, Format.NEWEST, "id"), put, into("w1"), change(Request.ChangeQueue.Kind.DELETE), put,
+            change(Request.ChangeQueue.Kind.PAUSE),
+            new Command.AskPlace(nowMs, new Holder(1, 1), 1, QueueEntry.in("q"), new Command.Ref(7, 1), "e", List.of()));
+    new Applier(keys, store).apply(List.of(new Committed.Commands(1, 1, commands.stream().map(CommandCodec::encode).toList())));
+
+    assertThat(reader.waits(Objects.requireNonNull(reader.info("w1")))).isFalse();
+  }
+
   private @Nullable Command command(Random random) {
     String id = "w" + random.nextInt(6);
     String request = "r" + random.nextInt(60);
@@ -216,14 +231,18 @@ class BatchCutsTest {
     QueueEntry entry = new QueueEntry(name, any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), "");
     return switch (random.nextInt(12)) {
       case 0 -> new Command.QueueDue(nowMs, List.of(name));
-      case 4, 5, 6 -> new Command.AskPlace(nowMs, holder, random.nextInt(20), entry, new Command.Ref(1, 1), "e");
-      case 7, 8 -> new Command.ReturnPlace(nowMs, holder, random.nextInt(20));
+      case 4, 5, 6 -> new Command.AskPlace(nowMs, holder, random.nextInt(20), entry, new Command.Ref(1, 1), "e", numbers(random));
+      case 7, 8 -> new Command.ReturnPlace(nowMs, holder, numbers(random));
       case 11 -> new Command.PassPlace(nowMs, holder, random.nextInt(20), new Command.Ref(2, 1), "f", random.nextInt(5));
       case 9 -> new Command.KeepPlaces(nowMs, holder);
       case 10 -> new Command.LosePlaces(nowMs, List.of(holder));
       case 1 -> new Command.ChangeQueue(nowMs, new Request.ChangeQueue(name, any(random, Request.ChangeQueue.Kind.values()), request));
       default -> new Command.PutQueue(nowMs, new Request.PutQueue(name, limits, random.nextBoolean(), request));
     };
+  }
+
+  private static List<Long> numbers(Random random) {
+    return random.longs(random.nextInt(3), 0, 20).boxed().toList();
   }
 
   private static ByteString encoded(Outcome outcome) {

@@ -82,8 +82,8 @@ class CommandCodecTest {
   @Test
   void whatSideEffectsAskOfQueuesIsReadAsItWasWritten() {
     Holder holder = new Holder(3, 1L << 40);
-    survives(new Command.AskPlace(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.Ref(4, 5), "charge"));
-    survives(new Command.ReturnPlace(1, holder, 7));
+    survives(new Command.AskPlace(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.Ref(4, 5), "charge", List.of(5L, 6L)));
+    survives(new Command.ReturnPlace(1, holder, List.of(7L, 8L)));
     survives(new Command.PassPlace(1, holder, 7, new Command.Ref(5, 9), "charge", 12));
     survives(new Command.KeepPlaces(1, holder));
     survives(new Command.LosePlaces(1, List.of(holder)));

@@ -94,14 +94,14 @@ class ManyKeysTest {
 
   private long ask(String key) {
     asked.put(++numbers, key);
-    apply(new Command.AskPlace(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.Ref(99, 1), "e"));
+    apply(new Command.AskPlace(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.Ref(99, 1), "e", List.of()));
     return numbers;
   }
 
   private void giveBack(long number) {
     asked.remove(number);
     given.remove(number);
-    apply(new Command.ReturnPlace(NOW_MS, HOLDER, number));
+    apply(new Command.ReturnPlace(NOW_MS, HOLDER, List.of(number)));
   }
 
   private void start(String id, String key) {
@@ -162,8 +162,8 @@ class ManyKeysTest {
     long first = ask("");
     long question = ask("");
     apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
-    RunInfo heir = Objects.requireNonNull(single.reader().info("heir"));
-    apply(new Command.Rest(NOW_MS, heir.run(), heir.slot(), 1, single.reader().head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
+    RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
+    apply(new Command.Rest(NOW_MS, heir.run(), heir.slot(), 1, single.reader(store).head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
     apply(new Command.PassPlace(NOW_MS, HOLDER, question, new Command.Ref(7, 7), "late", 0));
     assertThat(single.meta().asleepRuns()).isOne();
 

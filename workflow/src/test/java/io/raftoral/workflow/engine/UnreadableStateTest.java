@@ -1,0 +1,90 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+
+/** A disk that fails is one node's trouble. The workflow whose thread meets it does not fail, and goes on elsewhere. */
+class UnreadableStateTest extends Scenarios {
+  private static final Duration NAP = Duration.ofSeconds(2);
+
+  private static void signal(TestCluster three) {
+    var _ = three.engine(1).requests().execute(new Request.Signal("w", "r", "go", json("\"!\""), false));
+  }
+
+  /** Every record that the leader has, while the workflow naps. */
+  private static void damage(TestCluster three) {
+    three.settle();
+    var _ = three.digests();
+    MemoryDisk disk = three.node(1).disk;
+    for (int record = 0; record < disk.records(); record++) {
+      disk.flipBit(record, 0);
+    }
+    three.advance(2 * NAP.toMillis());
+  }
+
+  private static void goesOnElsewhere(TestCluster three) {
+    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(three.node(1).blocked).singleElement().asString().contains("StorageException");
+    three.crash(1);
+    three.elect(2);
+    three.advance(2 * NAP.toMillis());
+    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+  }
+
+  private TestCluster signalledAndDamaged(WorkflowCode<String, String> afterItsNap) {
+    TestCluster three =
+        started(
+            (context, input) -> {
+              context.sleep(NAP);
+              return afterItsNap.run(context, input);
+            });
+    signal(three);
+    damage(three);
+    return three;
+  }
+
+  @Test
+  void aSignalThatCannotBeReadFailsNoWorkflow() {
+    goesOnElsewhere(signalledAndDamaged((context, input) -> context.receive("go", String.class)));
+  }
+
+  @Test
+  void codeThatCatchesEverythingDoesNotGoAnotherWay() {
+    goesOnElsewhere(
+        signalledAndDamaged(
+            (context, input) -> {
+              try {
+                return context.receive("go", String.class);
+              } catch (RuntimeException any) {
+                return "without it";
+              }
+            }));
+  }
+
+  @Test
+  void aBranchThatCannotReadFailsNoWorkflow() {
+    goesOnElsewhere(signalledAndDamaged((context, input) -> context.all(List.<Callable<String>>of(() -> context.receive("go", String.class))).getFirst()));
+  }
+
+  @Test
+  void theResultOfAChildThatCannotBeReadFailsNoParent() {
+    TestCluster three =
+        started(
+            (context, input) -> {
+              var child = context.startChild(CHILD, "c", "quick");
+              context.sleep(NAP);
+              return child.result();
+            });
+    damage(three);
+
+    goesOnElsewhere(three);
+  }
+}
