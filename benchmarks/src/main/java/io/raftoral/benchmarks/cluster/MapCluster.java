@@ -114,6 +114,22 @@ public final class MapCluster implements AutoCloseable {
     return nodes.stream().filter(node -> node.machine(group).leads()).findFirst().orElse(null);
   }
 
+  /** Has the first node lead all groups, and waits until it does. */
+  public void leadOnOneNode() {
+    for (int group = 1; group <= options.groups(); group++) {
+      int number = group;
+      Await.until(
+          "node 1 as leader of group " + group,
+          () -> {
+            MapNode leader = leader(number);
+            if (leader != null && leader != nodes.getFirst()) {
+              leader.group(number).transferLeadership(1);
+            }
+            return nodes.stream().allMatch(node -> node.machine(number).leads() == (node == nodes.getFirst()));
+          });
+    }
+  }
+
   /** Assigns values as fast as they are taken, and measures. */
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
     return measure(loop(outstanding), warmSeconds, seconds);

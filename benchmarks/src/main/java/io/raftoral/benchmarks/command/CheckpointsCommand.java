@@ -10,13 +10,16 @@ import io.raftoral.workflow.LogStoreType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -73,50 +76,61 @@ final class CheckpointsCommand implements Callable<Integer> {
       description = "segments, rocksdb, or both to compare them: how the nodes keep their logs (default: ${DEFAULT-VALUE}).")
   private List<String> logs = List.of();
 
-  @Option(names = "--groups", defaultValue = "1", description = "Raft groups that share the load (default: 1).")
-  private int groups;
+  @Option(
+      names = "--groups",
+      split = ",",
+      defaultValue = "1",
+      description = "Raft groups that share the load; several numbers to compare them (default: ${DEFAULT-VALUE}).")
+  private List<Integer> groups = List.of();
+
+  @Option(names = "--one-leader", description = "One node leads all groups; otherwise whichever is elected.")
+  private boolean oneLeader;
+
+  /** A cluster that is measured. */
+  private record Setup(LogStoreType log, int groups) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     int nodes = common.nodes();
     common.checked("--value-bytes", valueBytes, Long.BYTES, 1 << 20);
-    common.checked("--groups", groups, 1, 256);
+    groups.forEach(each -> common.checked("--groups", each, 1, 256));
     common.checked("--seconds", seconds, 1, 86_400);
     if (!state.equals("heap") && !state.equals("rocksdb")) {
       throw common.usage("--state is heap or rocksdb, but is " + state);
     }
     outstanding.forEach(each -> common.checked("--outstanding", each, 1, 32_768));
-    Set<LogStoreType> types = logTypes();
+    List<Setup> setups = logTypes().stream().flatMap(log -> groups.stream().distinct().map(count -> new Setup(log, count))).toList();
     StatusLine progress = common.progress();
     common.introduce(
         "Assignments of " + valueBytes + " bytes, " + nodes + " nodes and their client in one JVM, "
-            + (durable ? "synced" : "NOT synced") + ", map: " + state + ", groups: " + groups);
+            + (durable ? "synced" : "NOT synced") + ", map: " + state + ", groups: "
+            + groups.stream().map(String::valueOf).collect(Collectors.joining(", ")));
     TextTable table =
         new TextTable(8, "log", "outst.", "ops/s", "p50 us", "p99 us", "p99.9 us", "max ms", "pause ms", "CPU us/op", "cores", "alloc B/op",
             "ops/entry", "ops/fsync", "log B/op", "refused");
     common.print(table.header());
-    Map<LogStoreType, List<Double>> rates = new EnumMap<>(LogStoreType.class);
+    Map<Setup, List<Double>> rates = new LinkedHashMap<>();
     Path directory = common.newDirectory();
     // All are open all the while, and take turns: whatever else the machine does meanwhile hits each alike.
     try (Clusters clusters = new Clusters()) {
-      for (LogStoreType type : types) {
-        clusters.start(type, directory.resolve(type.toString()));
+      for (Setup setup : setups) {
+        clusters.start(setup, directory.resolve(name(setup)));
         if (prewarmSeconds > 0) {
-          progress.now(type + ": warming up for " + prewarmSeconds + " s");
+          progress.now(name(setup) + ": warming up for " + prewarmSeconds + " s");
           int most = outstanding.stream().mapToInt(Integer::intValue).max().orElse(1);
-          clusters.of(type).run(Math.min(256, most), prewarmSeconds, 0.1);
+          clusters.of(setup).run(Math.min(256, most), prewarmSeconds, 0.1);
         }
       }
       for (int each : outstanding) {
-        for (LogStoreType type : types) {
-          progress.now(type + ": " + each + " outstanding: " + (warmSeconds + seconds) + " s");
-          MapCluster cluster = clusters.of(type);
+        for (Setup setup : setups) {
+          progress.now(name(setup) + ": " + each + " outstanding: " + (warmSeconds + seconds) + " s");
+          MapCluster cluster = clusters.of(setup);
           MapCluster.Work before = cluster.work();
           ClosedLoop.Outcome outcome = cluster.run(each, warmSeconds, seconds);
           MapCluster.Work work = cluster.work().since(before);
           progress.clear();
-          report(table, type, each, outcome, work);
-          rates.computeIfAbsent(type, key -> new ArrayList<>()).add(outcome.perSecond());
+          report(table, setup, each, outcome, work);
+          rates.computeIfAbsent(setup, key -> new ArrayList<>()).add(outcome.perSecond());
         }
       }
     } finally {
@@ -143,19 +157,19 @@ final class CheckpointsCommand implements Callable<Integer> {
 
   /** The clusters that are measured, closed together. */
   private final class Clusters implements AutoCloseable {
-    private final Map<LogStoreType, MapCluster> open = new EnumMap<>(LogStoreType.class);
+    private final Map<Setup, MapCluster> open = new LinkedHashMap<>();
 
-    void start(LogStoreType type, Path directory) {
+    void start(Setup setup, Path directory) {
+      LogLayout log = LogLayout.valueOf(setup.log().name());
       open.put(
-          type,
-          MapCluster.start(
-              new MapCluster.Options(
-                  common.nodes(), groups, durable, state.equals("rocksdb"), valueBytes, LogLayout.valueOf(type.name())),
-              directory));
+          setup, MapCluster.start(new MapCluster.Options(common.nodes(), setup.groups(), durable, state.equals("rocksdb"), valueBytes, log), directory));
+      if (oneLeader) {
+        of(setup).leadOnOneNode();
+      }
     }
 
-    MapCluster of(LogStoreType type) {
-      return Objects.requireNonNull(open.get(type));
+    MapCluster of(Setup setup) {
+      return Objects.requireNonNull(open.get(setup));
     }
 
     @Override
@@ -164,27 +178,34 @@ final class CheckpointsCommand implements Callable<Integer> {
     }
   }
 
-  private void compare(Map<LogStoreType, List<Double>> rates) {
-    List<Double> segments = rates.get(LogStoreType.SEGMENTS);
-    List<Double> plain = rates.get(LogStoreType.ROCKSDB);
-    if (segments != null && plain != null) {
-      List<String> ratios = new ArrayList<>();
-      for (int i = 0; i < outstanding.size(); i++) {
-        ratios.add(String.format("%.2f at %d", plain.get(i) / segments.get(i), outstanding.get(i)));
-      }
-      common.print("");
-      common.print("rocksdb against segments, ops/s: " + String.join(", ", ratios) + " outstanding.");
-    }
+  /** With its groups, where they tell it from others. */
+  private String name(Setup setup) {
+    return setup.log() + (groups.size() > 1 ? "-" + setup.groups() : "");
   }
 
-  private void report(TextTable table, LogStoreType log, int each, ClosedLoop.Outcome outcome, MapCluster.Work work) throws IOException {
+  /** With the usual log, if there is one, and the fewest groups. */
+  private void compare(Map<Setup, List<Double>> rates) {
+    Setup base = Collections.min(rates.keySet(), Comparator.comparing((Setup each) -> each.log() != LogStoreType.SEGMENTS).thenComparingInt(Setup::groups));
+    List<Double> usual = Objects.requireNonNull(rates.remove(base));
+    rates.forEach(
+        (setup, own) -> {
+          List<String> ratios = new ArrayList<>();
+          for (int i = 0; i < outstanding.size(); i++) {
+            ratios.add(String.format("%.2f at %d", own.get(i) / usual.get(i), outstanding.get(i)));
+          }
+          common.print("");
+          common.print(name(setup) + " against " + name(base) + ", ops/s: " + String.join(", ", ratios) + " outstanding.");
+        });
+  }
+
+  private void report(TextTable table, Setup setup, int each, ClosedLoop.Outcome outcome, MapCluster.Work work) throws IOException {
     long ops = outcome.operations();
     double perEntry = (double) work.commands() / Math.max(1, work.entries());
     double perSync = (double) work.commands() * common.nodes() / Math.max(1, work.syncs());
     double logBytes = (double) work.logBytes() / Math.max(1, work.commands());
     common.print(
         table.row(
-            log.toString(),
+            name(setup),
             String.valueOf(each),
             CommonOptions.count(outcome.perSecond()),
             CommonOptions.count(outcome.micros(50)),
@@ -202,9 +223,9 @@ final class CheckpointsCommand implements Callable<Integer> {
     common.record(
         CommonOptions.figures("checkpoints")
             .put("nodes", common.nodes())
-            .put("groups", groups)
+            .put("groups", setup.groups())
             .put("durable", durable)
-            .put("log", log.toString())
+            .put("log", setup.log().toString())
             .put("state", state)
             .put("value_bytes", valueBytes)
             .put("outstanding", each)

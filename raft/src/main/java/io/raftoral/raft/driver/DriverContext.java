@@ -22,6 +22,7 @@ final class DriverContext {
   final DriverHost host;
   final Inbox inbox;
   final LeaseClock clock;
+  final Rounds rounds;
   private final LogStore log;
   private final Transport transport;
 
@@ -49,6 +50,7 @@ final class DriverContext {
     this.transport = transport;
     this.host = host;
     this.inbox = new Inbox(host::wake);
+    this.rounds = new Rounds(host);
     this.clock = new LeaseClock(config.tickNanos(), host.nowMs(), host.nanoTime());
   }
 

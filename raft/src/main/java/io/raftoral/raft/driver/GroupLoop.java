@@ -265,7 +265,7 @@ final class GroupLoop {
   void written() {
     Persistence.Part part = persistence.written();
     if (!part.write.entries().isEmpty()) {
-      proposals.pace.written(part.write.entries().getLast().index());
+      proposals.rounds.written(part.write.entries().getLast().index());
     }
     driver.send(id, part.messages);
     if (part.number > 0) {
@@ -422,7 +422,7 @@ final class GroupLoop {
         applying.configuration(new Committed.Configuration(entry.index(), entry.term(), confState));
       }
     }
-    proposals.pace.ended(committed.getLast().index());
+    proposals.rounds.ended(committed.getLast().index());
     applying.entries(committed);
   }
 
@@ -465,7 +465,7 @@ final class GroupLoop {
     RoleChange change = new RoleChange(term, leader, leads, leads ? core.quietTicks() * driver.config.tickNanos() : 0);
     role = change;
     handle.publishLeader(leader);
-    proposals.pace.reset();
+    proposals.rounds.reset();
     news.reset();
     confirmations.failAllBut(term);
     if (!leads) {

@@ -24,7 +24,7 @@ final class Proposals {
   private final CommitNews news;
   private final Quota quota;
   private final int maxEntryBytes;
-  final RoundPace pace;
+  final Rounds.Share rounds;
   private final List<Proposal> waiting = new ArrayList<>();
 
   private long bytes;
@@ -39,7 +39,7 @@ final class Proposals {
     this.news = news;
     this.quota = quota;
     this.maxEntryBytes = driver.config.limits().maxEntryBytes();
-    this.pace = new RoundPace(driver.host);
+    this.rounds = driver.rounds.new Share();
   }
 
   /** A command to be replicated. */
@@ -83,7 +83,8 @@ final class Proposals {
 
     Bundle(GroupLoop group, List<byte[]> commands, long term, ProposalListener listener) {
       this.group = group;
-      proposals = commands.stream().map(command -> new Proposal(group, command, term, listener)).toList();
+      proposals = new ArrayList<>(commands.size());
+      commands.forEach(command -> proposals.add(new Proposal(group, command, term, listener)));
     }
 
     @Override
@@ -102,6 +103,7 @@ final class Proposals {
   void add(Proposal proposal) {
     ofOneTerm |= proposal.term != Group.ANY_TERM;
     waiting.add(proposal);
+    rounds.waits(1);
     bytes += proposal.command.length;
   }
 
@@ -111,7 +113,7 @@ final class Proposals {
 
   /** Whether they had better wait for the end of a round. Enough for an entry of the size that entries may have does not. */
   boolean hadBetterWait() {
-    return bytes < maxEntryBytes && !waiting.isEmpty() && pace.holds(waiting.size());
+    return bytes < maxEntryBytes && !waiting.isEmpty() && rounds.holds();
   }
 
   /**
@@ -142,7 +144,7 @@ final class Proposals {
     }
     clear();
     if (last > 0) {
-      pace.proposed(last, commands);
+      rounds.proposed(last, commands);
     }
   }
 
@@ -153,6 +155,7 @@ final class Proposals {
         waiting.stream().filter(proposal -> proposal.term != Group.ANY_TERM && proposal.term != term).toList();
     if (!late.isEmpty()) {
       waiting.removeAll(late);
+      rounds.waits(-late.size());
       refuse(late, new ProposalResult.Refused(ProposalResult.Reason.NOT_LEADER, Message.NOBODY));
     }
   }
@@ -212,6 +215,7 @@ final class Proposals {
   }
 
   private void clear() {
+    rounds.waits(-waiting.size());
     waiting.clear();
     bytes = 0;
     ofOneTerm = false;

@@ -390,9 +390,11 @@ public final class RaftDriver implements Transport.Receiver {
 
   /** Goes round the active groups until they have nothing more to hand out; true if some still had at the end. */
   private boolean processReady() {
+    context.rounds.decide();
     for (GroupLoop group : active) {
       group.flush();
     }
+    context.rounds.begin();
     boolean more = true;
     for (int round = 0; more && round < MAX_ROUNDS; round++) {
       more = false;

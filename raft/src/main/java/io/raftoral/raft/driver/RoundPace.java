@@ -16,7 +16,7 @@ package io.raftoral.raft.driver;
  * the next one begins later, by as much as rounds have waited. It does not wait for commands that are unlikely to come: not if none came
  * during the last round, and not once there are as many as were in it and came meanwhile, which is all clients that wait for answers.
  *
- * <p>Measured on the leader, by its own clock. Confined to the loop.
+ * <p>Measured on the leader, by its own clock, for all of its groups together: {@link Rounds} numbers the rounds. Confined to the loop.
  */
 final class RoundPace {
   /** So many commands are worth a round of their own. */
@@ -39,16 +39,16 @@ final class RoundPace {
 
   private final DriverHost host;
 
-  /** The newest entry with commands. */
+  /** The number of the newest round. */
   private long proposed;
 
-  /** Up to where entries are durable here, in this term. */
+  /** Up to which round entries are durable here. */
   private long written;
 
-  /** Up to where rounds are over. */
+  /** Up to which one rounds are over. */
   private long ended;
 
-  /** The entry that is being timed, 0 if none is. */
+  /** The round that is being timed, 0 if none is. */
   private long timed;
 
   private long begunNanos;
@@ -96,33 +96,33 @@ final class RoundPace {
     return leftNanos > 0;
   }
 
-  /** So many commands were proposed; {@code index} is that of their last entry. */
-  void proposed(long index, int commands) {
-    proposed = index;
+  /** So many commands were proposed in a round. */
+  void proposed(long round, int commands) {
+    proposed = round;
     inRound = commands;
     meanwhile = 0;
     if (timed == 0) {
-      timed = index;
+      timed = round;
       begunNanos = host.nanoTime();
     }
   }
 
-  /** Entries up to {@code index} are durable on this node. */
-  void written(long index) {
-    if (timed > 0 && written < timed && index >= timed) {
+  /** The entries of all rounds up to this one are durable on this node. */
+  void written(long round) {
+    if (timed > 0 && written < timed && round >= timed) {
       writeNanos = smoothed(writeNanos, host.nanoTime() - begunNanos);
     }
-    written = index;
+    written = Math.max(written, round);
   }
 
-  /** Entries up to {@code index} can be applied here. */
-  void ended(long index) {
-    if (timed > 0 && index >= timed) {
+  /** The entries of all rounds up to this one can be applied here. */
+  void ended(long round) {
+    if (timed > 0 && round >= timed) {
       endedNanos = host.nanoTime();
       took(endedNanos - begunNanos);
       timed = 0;
     }
-    ended = index;
+    ended = round;
   }
 
   private void took(long nanos) {
@@ -137,10 +137,8 @@ final class RoundPace {
     }
   }
 
-  /** Another term, or another role: what was proposed may never be committed, and what was written be overwritten. */
-  void reset() {
-    proposed = 0;
-    written = 0;
+  /** The round that is being timed may never end as it should. */
+  void forgetTime() {
     timed = 0;
     meanwhile = 0;
   }

@@ -95,18 +95,6 @@ class RoundPaceTest {
   }
 
   @Test
-  void waitsForNoEntryOfAnEarlierTerm() {
-    rounds(200_000, 300_000);
-    pace.proposed(index + 1000, 1);
-    pace.reset();
-    assertThat(pace.holds(1)).isFalse();
-    pace.ended(index + 1);
-    rounds(200_000, 300_000);
-    pace.proposed(index + 1, 1);
-    assertThat(pace.holds(1)).isTrue();
-  }
-
-  @Test
   void takesRoundsThatWaitForBusyProcessorsForNoSlowNetwork() {
     rounds(200_000, 300_000);
     rounds(200_000, 2_000_000);

@@ -1,0 +1,157 @@
+package io.raftoral.raft.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two groups on a node whose disk takes most of a round. */
+class RoundsTest {
+  private static final long WRITE_NANOS = 200_000;
+  private static final long ROUND_NANOS = 300_000;
+
+  private final Clock clock = new Clock();
+  private final Rounds rounds = new Rounds(clock);
+  private final Rounds.Share one = rounds.new Share();
+  private final Rounds.Share other = rounds.new Share();
+  private long index;
+
+  private static final class Clock implements DriverHost {
+    private long nanos = -3;
+    private long wakesWithin = -1;
+
+    @Override
+    public void wake() {}
+
+    @Override
+    public void wakeWithin(long atMost) {
+      wakesWithin = atMost;
+    }
+
+    @Override
+    public void runApply(long group, Runnable task) {}
+
+    @Override
+    public long nanoTime() {
+      return nanos;
+    }
+
+    @Override
+    public void failed(Throwable cause) {}
+  }
+
+  @BeforeEach
+  void learnsHowLongRoundsTake() {
+    quickRounds();
+  }
+
+  private void quickRounds() {
+    for (int i = 0; i < 50; i++) {
+      propose(one);
+      end(one);
+    }
+  }
+
+  private void propose(Rounds.Share... groups) {
+    index++;
+    for (Rounds.Share group : groups) {
+      group.proposed(index, 1);
+    }
+    rounds.begin();
+  }
+
+  private void end(Rounds.Share group) {
+    clock.nanos += WRITE_NANOS;
+    group.written(index);
+    clock.nanos += ROUND_NANOS - WRITE_NANOS;
+    group.ended(index);
+  }
+
+  /** Whether a command that comes for a group waits. */
+  private boolean holds(Rounds.Share group) {
+    group.waits(1);
+    rounds.decide();
+    boolean holds = group.holds();
+    group.waits(-1);
+    return holds;
+  }
+
+  @Test
+  void aGroupWaitsForTheRoundOfAnother() {
+    propose(one);
+    assertThat(holds(other)).isTrue();
+
+    end(one);
+
+    assertThat(holds(other)).isFalse();
+  }
+
+  @Test
+  void aRoundIsOverWhenItIsForAllOfItsGroups() {
+    propose(one, other);
+    end(one);
+    assertThat(holds(one)).isTrue();
+
+    end(other);
+
+    assertThat(holds(one)).isFalse();
+  }
+
+  @Test
+  void commandsOfAllGroupsTogetherAreWorthARound() {
+    propose(one);
+    other.waits(RoundPace.ENOUGH_COMMANDS - 2);
+    assertThat(holds(one)).isTrue();
+
+    other.waits(1);
+
+    assertThat(holds(one)).isFalse();
+    assertThat(other.holds()).isFalse();
+  }
+
+  @Test
+  void aGroupThatCannotCommitHoldsTheOthersUpForAMomentOnly() {
+    propose(one);
+    assertThat(holds(other)).isTrue();
+
+    clock.nanos += clock.wakesWithin;
+
+    assertThat(clock.wakesWithin).isEqualTo(Rounds.MAX_WAIT_FOR_OTHERS_NANOS);
+    assertThat(holds(other)).isFalse();
+    assertThat(holds(one)).as("its own commands could not be committed sooner").isTrue();
+  }
+
+  @Test
+  void afterItsOwnRoundAGroupDoesNotWaitAgainForOneThatCannotCommit() {
+    propose(one);
+    clock.nanos += Rounds.MAX_WAIT_FOR_OTHERS_NANOS;
+    propose(other);
+    assertThat(holds(other)).isTrue();
+
+    end(other);
+
+    assertThat(holds(other)).isFalse();
+  }
+
+  @Test
+  void aRoundThatItsGroupLeavesBeforeItBeginsIsNone() {
+    one.proposed(++index, 1);
+    one.reset();
+    rounds.begin();
+
+    assertThat(holds(one)).isFalse();
+  }
+
+  @Test
+  void nobodyWaitsForAnEntryOfAnEarlierTerm() {
+    propose(one);
+    clock.nanos += 1_000_000_000;
+
+    one.reset();
+
+    assertThat(holds(one)).isFalse();
+    quickRounds();
+    propose(one);
+    assertThat(holds(one)).isTrue();
+  }
+}
