@@ -78,8 +78,18 @@ final class Rounds {
     private final Deque<Part> unwritten = new ArrayDeque<>();
     private final Deque<Part> unended = new ArrayDeque<>();
 
+    /** How many of its commands wait; whether they have for other groups, and since when. */
+    private int own;
+
+    private boolean isHeld;
+    private long heldNanos;
+
     /** So many more of its commands wait; fewer if that is negative. */
     void waits(int more) {
+      if (own == 0 && more > 0) {
+        isHeld = false;
+      }
+      own += more;
       waiting += more;
     }
 
@@ -88,7 +98,12 @@ final class Rounds {
       if (!holds || open.isEmpty() || !unended.isEmpty()) {
         return holds;
       }
-      long leftNanos = open.getLast().begunNanos + MAX_WAIT_FOR_OTHERS_NANOS - host.nanoTime();
+      if (!isHeld) {
+        // Not from each round anew: a group with full entries begins one after the other.
+        isHeld = true;
+        heldNanos = open.getLast().begunNanos;
+      }
+      long leftNanos = heldNanos + MAX_WAIT_FOR_OTHERS_NANOS - host.nanoTime();
       if (leftNanos > 0) {
         host.wakeWithin(leftNanos);
       }

@@ -134,6 +134,17 @@ class RoundsTest {
   }
 
   @Test
+  void aGroupThatBeginsOneRoundAfterTheOtherHoldsTheOthersUpForAMomentOnly() {
+    other.waits(1);
+    for (long waited = 0; waited <= Rounds.MAX_WAIT_FOR_OTHERS_NANOS; waited += 1_000_000) {
+      propose(one);
+      rounds.decide();
+      assertThat(other.holds()).isEqualTo(waited < Rounds.MAX_WAIT_FOR_OTHERS_NANOS);
+      clock.nanos += 1_000_000;
+    }
+  }
+
+  @Test
   void aRoundThatItsGroupLeavesBeforeItBeginsIsNone() {
     one.proposed(++index, 1);
     one.reset();

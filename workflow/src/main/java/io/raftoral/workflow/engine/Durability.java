@@ -37,7 +37,7 @@ final class Durability {
     }
   }
 
-  /** The state was written up to {@code index}. Begins a flush in the background when enough has come together. */
+  /** The state was applied up to {@code index}. Begins a flush in the background when enough has come together. */
   void written(long index, long moreBytes) {
     writtenIndex = index;
     bytes += moreBytes;

@@ -250,12 +250,16 @@ final class Branch implements Lingering.Sender {
   /** Ends the replica whose thread this is, if it is one's. Thrown at its code, the failure would be recorded as the workflow's. */
   static void readFailed(RuntimeException failure) {
     if (CURRENT.isBound()) {
-      Incarnation reading = CURRENT.get().incarnation;
-      if (reading.isAlive()) {
-        reading.failed(failure);
-      }
-      throw new Incarnation.ThreadDiscarded("the state cannot be read");
+      throw CURRENT.get().cannotRead(failure);
     }
+  }
+
+  /** The same for a read on behalf of this branch, on any thread. Returns what to throw. */
+  Incarnation.ThreadDiscarded cannotRead(RuntimeException failure) {
+    if (incarnation.isAlive()) {
+      incarnation.failed(failure);
+    }
+    return new Incarnation.ThreadDiscarded("the state cannot be read");
   }
 
   /** Waits until {@code ready} holds, which is something that this node brings about. */

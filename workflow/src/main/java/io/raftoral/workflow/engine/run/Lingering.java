@@ -7,7 +7,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Branches with an outcome that waits for the next one, to share a command with it. Most code that has the outcome of an effect asks for
- * something else at once, or ends. If it does not, the outcome leaves alone a moment later. Any thread; no lock is held for long, and
+ * something else at once, or ends. If it does not, the outcome leaves alone a moment later. So does a
+ * place of a queue that the effect has had. Any thread; no lock is held for long, and
  * none that all share.
  */
 final class Lingering {

@@ -168,7 +168,8 @@ public final class Places implements Lingering.Sender {
 
     /** Whether the body may begin now: the place will be kept for long enough, also if this process dies or is cut off. */
     boolean isCurrent() {
-      return given && isHeard();
+      // In this order: a place that was lost is not given any more when the process is heard again.
+      return isHeard() && given;
     }
 
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.run;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
@@ -129,7 +130,12 @@ final class ReportedProgress implements EffectProgress {
       json = latest;
     }
     if (json == null) {
-      json = context.services().reader().progress(context.info(), branch.path(), first);
+      try {
+        json = context.services().reader().progress(context.info(), branch.path(), first);
+      } catch (StorageException failed) {
+        // A thread that the body has started is not known as the branch's.
+        throw branch.cannotRead(failed);
+      }
     }
     if (json == null) {
       return Optional.empty();

@@ -261,6 +261,8 @@ final class RunHost {
       if (current != null && current.isBy(by)) {
         current.confirmed(branch, first, entries.getLast().position());
         if (branch != null && branch.waitsForPlace()) {
+          // From now on it may be laid to sleep.
+          waits();
           return;
         }
       } else {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * replicated half of At most once, {@linkplain #intentFree one intent a position}. A command that breaks one changes
  * nothing, and is reported.
  *
- * <p>A batch of entries is one batch in the store, with the applied index in it. Confined to the apply thread, but for what an
+ * <p>Entries are written in batches, each with the applied index in it. Confined to the apply thread, but for what an
  * {@link OpenBatch} has others write.
  */
 public final class Applier {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * less, so it changes no answer and need not be the same on all nodes. A slot of which it knows nothing is read from the store once the
  * looks in vain have cost about as much as that does; so opening a state reads nothing.
  *
- * <p>{@link #mayHave} is for any thread; all else is confined to the apply thread.
+ * <p>{@link #mayHave} is for any thread; all else is confined to whoever has the {@link Applier}.
  */
 final class IdFilter {
   /** The store answers for a slot that has more ids: eight million in all, and 16 MiB. */

@@ -6,7 +6,7 @@ import io.raftoral.proto.v1.WorkflowProto.QueueKey;
  * Keeps what queues have of their keys. Most keys come and go within moments, with the one run or side effect that has them. Under its
  * name each would cost the store a look in vain and two writes at random places, more than all else that it takes to wait. So keys are
  * numbered as they come, stored on {@link RecordPage}s, and found in memory. Only those that come while there are {@value #MAX_NUMBERED}
- * are stored under their names. Confined to the apply thread.
+ * are stored under their names.
  */
 final class LiveKeys {
   /** In all queues together. Part of the state machine. */

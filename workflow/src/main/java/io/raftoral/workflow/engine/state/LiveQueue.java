@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue as the applier has it in memory: numbers and limits, and of those that wait only the first turns and
  * {@linkplain LiveKeys some keys}. What each number means stands with
- * {@code Queue} in {@code workflow.proto}. Confined to the apply thread.
+ * {@code Queue} in {@code workflow.proto}.
  */
 final class LiveQueue {
   /** It need not be looked at unless something happens to it. */

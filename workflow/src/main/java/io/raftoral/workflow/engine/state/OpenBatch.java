@@ -32,7 +32,9 @@ public final class OpenBatch {
 
   private final Applier applier;
   private final StateStore store;
-  private final ShortLock lock = ShortLock.inner();
+
+  /** Held for longer than most. A virtual thread that stood in line for it, and then for a carrier, would hold up the apply thread. */
+  private final ShortLock lock = ShortLock.first();
 
   /** Whether the store lacks something of which others may have heard. */
   private volatile boolean isAhead;
@@ -181,12 +183,13 @@ public final class OpenBatch {
 
     @Override
     public View view() {
-      OpenBatch.this.write();
+      catchUp();
       return store.view();
     }
 
     @Override
     public void flush() {
+      wasRead = true;
       OpenBatch.this.write();
       store.flush();
     }

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link RecordPage}s that the applier has used lately. Each that a batch changes is written once, at its end. Confined to the apply thread. */
+/** The {@link RecordPage}s that the applier has used lately. Each that a batch changes is written once, at its end. */
 final class OpenPages {
   /** How many stay in memory between batches. */
   static final int MAX_KEPT = 1_024;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The processes that have places of queues or wait for some, and when each was heard. They are few, and change with every place: all are
- * in memory, and each is written once a batch. Confined to the apply thread.
+ * in memory, and each is written once a batch.
  */
 final class PlaceHolders {
   private static final long UNKNOWN = -1;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * what only others read, such as journals and indexes, goes right into the {@link #batch}.
  *
  * <p>The open runs that were used lately stay in memory, out of as many as the store holds: a million runs that sleep take
- * none, and opening a state does not look at them. Confined to the apply thread.
+ * none, and opening a state does not look at them. Confined, with all that writes through it, to whoever has the {@link Applier}.
  */
 final class StateWriter extends StateReader {
   /** About how much open runs may take in memory between batches, in bytes. */
@@ -37,6 +37,9 @@ final class StateWriter extends StateReader {
 
   /** So many changed keys, runs and pages are much for one batch. */
   private static final int MUCH = 1_024;
+
+  /** The same in bytes of values. A small command may write large ones: a schedule's run has the schedule's input. */
+  private static final long MUCH_BYTES = 1 << 20;
 
   final StateStore.Batch batch;
 
@@ -201,7 +204,7 @@ final class StateWriter extends StateReader {
 
   /** Whether the batch is to end, lest it take much memory, or long to write. */
   boolean hasMuch() {
-    return written.size() + changed.size() + pages.changed() >= MUCH || cachedBytes > MAX_BYTES;
+    return written.size() + changed.size() + pages.changed() >= MUCH || written.bytes() >= MUCH_BYTES || cachedBytes > MAX_BYTES;
   }
 
   /** Writes the batch. */

@@ -25,6 +25,7 @@ final class WrittenKeys {
   private final LinkedHashMap<Key, Written> kept = new LinkedHashMap<>();
 
   private @Nullable NavigableMap<byte[], Written> inOrder;
+  private long bytes;
 
   /**
    * The last that the batch has done to a key.
@@ -81,6 +82,7 @@ final class WrittenKeys {
     if (inOrder != null) {
       inOrder.put(key, last);
     }
+    bytes += last.value() == null ? 0 : last.value().length;
     Key changed = new Key(key);
     kept.remove(changed);
     return written.put(changed, last);
@@ -113,6 +115,11 @@ final class WrittenKeys {
     return written.size();
   }
 
+  /** How long all values were that it has put. */
+  long bytes() {
+    return bytes;
+  }
+
   /** Visits all, in any order. */
   void each(BiConsumer<byte[], Written> visitor) {
     written.forEach((key, last) -> visitor.accept(key.bytes, last));
@@ -121,6 +128,7 @@ final class WrittenKeys {
   /** The batch is written. */
   void clear() {
     written.clear();
+    bytes = 0;
     inOrder = null;
   }
 

@@ -8,7 +8,11 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -106,6 +110,21 @@ class OpenBatchTest {
     }
 
     assertThat(writes()).isBetween(1L, 5L);
+  }
+
+  @Test
+  void aBatchEndsWhenSmallCommandsHaveWrittenLargeValues() {
+    ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
+    Schedule.Progress due = new Schedule.Progress(false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of());
+    Schedule schedule = new Schedule("s", "t", new byte[300_000], timing, OverlapPolicy.ALLOW, RunInfo.Origin.NO_DEADLINE, Map.of(), 0, due);
+    apply(CommandCodec.encode(new Command.CreateSchedule(1, schedule, "r")));
+
+    for (long dueMs = 1; dueMs <= 10; dueMs++) {
+      apply(CommandCodec.encode(new Command.ScheduleDue(dueMs, "s", dueMs, dueMs + 1, 1)));
+    }
+
+    assertThat(applier.meta().openRuns()).isEqualTo(10);
+    assertThat(writes()).isGreaterThan(2);
   }
 
   @Test
