@@ -84,6 +84,13 @@ public interface Group {
   default void waiveLease() {}
 
   /**
+   * Stops the node as if the state machine had thrown: for a failure that it meets on another thread than the driver's.
+   *
+   * @param what has happened, for the message
+   */
+  default void fail(String what, Throwable cause) {}
+
+  /**
    * Hands a view of the group to {@code consumer}, on the loop's thread. If the driver has stopped, or if too many ask
    * at once, the consumer is called at once, with the last view that was taken.
    */

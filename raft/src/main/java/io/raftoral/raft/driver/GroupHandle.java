@@ -183,6 +183,11 @@ final class GroupHandle implements Group {
   }
 
   @Override
+  public void fail(String what, Throwable cause) {
+    driver.fail("group " + id() + ": " + what + ": " + cause, cause);
+  }
+
+  @Override
   public void status(Consumer<Status> consumer) {
     if (!statusRequests.tryAcquire(0)) {
       consumer.accept(lastStatus);

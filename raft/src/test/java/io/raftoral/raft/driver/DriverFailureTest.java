@@ -55,6 +55,17 @@ class DriverFailureTest {
   }
 
   @Test
+  void stopsWhenTheStateMachineHasFailedOnAnotherThread() {
+    TestCluster cluster = TestCluster.ofThree();
+    Node leader = cluster.elect(1);
+
+    leader.group().fail("the state could not be written", new IllegalStateException("no room"));
+    cluster.settle();
+
+    assertThat(leader.failure).hasMessageContaining("group 1: the state could not be written").hasMessageContaining("no room");
+  }
+
+  @Test
   void appliesNothingAfterAFailedBatch() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);

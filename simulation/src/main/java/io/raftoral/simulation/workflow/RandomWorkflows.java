@@ -402,6 +402,9 @@ public final class RandomWorkflows implements EngineSetup {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It has to go on when one is.
         }
+        if (problem.contains("simulated disk")) {
+          return; // Its thread has met the failure with which its node stops.
+        }
         cluster.violated(Invariant.I9_JOURNAL, node,
             "every replica of " + workflowId + " to do what the journal says", problem);
       }

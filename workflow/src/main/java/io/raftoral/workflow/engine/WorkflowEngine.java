@@ -118,7 +118,7 @@ public final class WorkflowEngine implements StateMachine {
     this.listener = listener;
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
-    open = new OpenBatch(applier, store);
+    open = new OpenBatch(applier, store, failure -> moving().group.fail("the state could not be written", failure));
     this.store = open.store();
     reader = applier.reader(this.store);
     clock = new GroupClock(runtime);

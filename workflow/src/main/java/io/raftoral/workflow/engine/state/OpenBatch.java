@@ -5,6 +5,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ public final class OpenBatch {
 
   private final Applier applier;
   private final StateStore store;
+  private final Consumer<StorageException> unwritable;
+  private final AtomicBoolean wasUnwritable = new AtomicBoolean();
 
   /** Held for longer than most. A virtual thread that stood in line for it, and then for a carrier, would hold up the apply thread. */
   private final ShortLock lock = ShortLock.first();
@@ -49,10 +52,15 @@ public final class OpenBatch {
   private long bytes;
   private int eagerBatches;
 
-  /** The batch of an applier that writes to {@code store}. */
-  public OpenBatch(Applier applier, StateStore store) {
+  /**
+   * The batch of an applier that writes to {@code store}.
+   *
+   * @param unwritable told once if a reader cannot write it: the node has to stop, though no further entry may ever come
+   */
+  public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> unwritable) {
     this.applier = applier;
     this.store = store;
+    this.unwritable = unwritable;
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
@@ -140,8 +148,17 @@ public final class OpenBatch {
       if (!wasRead) {
         wasRead = true;
       }
-      if (isAhead && !WALKS.isBound()) {
+      if (!isAhead || WALKS.isBound()) {
+        return;
+      }
+      try {
         OpenBatch.this.write();
+      } catch (StorageException e) {
+        // Whoever has closed it knows.
+        if (e.kind() != StorageException.Kind.CLOSED && !wasUnwritable.getAndSet(true)) {
+          unwritable.accept(e);
+        }
+        throw e;
       }
     }
 
@@ -189,8 +206,7 @@ public final class OpenBatch {
 
     @Override
     public void flush() {
-      wasRead = true;
-      OpenBatch.this.write();
+      catchUp();
       store.flush();
     }
 

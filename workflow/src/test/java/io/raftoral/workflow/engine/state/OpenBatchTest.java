@@ -26,7 +26,8 @@ class OpenBatchTest {
   private final MemoryDisk disk = new MemoryDisk();
   private final MemoryStateStore store = new MemoryStateStore(disk);
   private final Applier applier = new Applier(keys, store);
-  private final OpenBatch open = new OpenBatch(applier, store);
+  private final List<StorageException> unwritable = new ArrayList<>();
+  private final OpenBatch open = new OpenBatch(applier, store, unwritable::add);
   private final StateReader reader = applier.reader(open.store());
   private final long writesAtFirst = disk.writes();
   private int index;
@@ -148,7 +149,7 @@ class OpenBatchTest {
     disk.repair();
     assertThatThrownBy(watched::awake).isInstanceOf(StorageException.class);
     assertThat(told).hasSize(2);
-    assertThatThrownBy(this::startNext).as("the applier stops the node").isInstanceOf(StorageException.class);
+    assertThat(unwritable).as("what stops the node").singleElement().extracting(StorageException::kind).isEqualTo(StorageException.Kind.FULL);
   }
 
   @Test
