@@ -159,6 +159,11 @@ final class WatchedGroup implements Group {
   }
 
   @Override
+  public void waiveLease() {
+    group.waiveLease();
+  }
+
+  @Override
   public void fail(String what, Throwable cause) {
     group.fail(what, cause);
   }

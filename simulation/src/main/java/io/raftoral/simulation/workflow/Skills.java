@@ -48,7 +48,8 @@ final class Skills {
     return able.keySet().stream().filter(node -> !isAble(node)).toList();
   }
 
-  private boolean isAble(int node) {
+  /** Whether a node's present process has what others may lack. */
+  boolean isAble(int node) {
     return able.getOrDefault(node, true);
   }
 
