@@ -13,33 +13,8 @@ class CommitNewsTest {
 
   private static final long GAP = 700_000;
 
-  private final Clock clock = new Clock();
+  private final StillHost clock = new StillHost();
   private final CommitNews news = new CommitNews(clock);
-
-  /** A host whose clock stands still. */
-  private static final class Clock implements DriverHost {
-    private long nanos = -3;
-    private long wakesWithin = -1;
-
-    @Override
-    public void wake() {}
-
-    @Override
-    public void wakeWithin(long atMost) {
-      wakesWithin = atMost;
-    }
-
-    @Override
-    public void runApply(long group, Runnable task) {}
-
-    @Override
-    public long nanoTime() {
-      return nanos;
-    }
-
-    @Override
-    public void failed(Throwable cause) {}
-  }
 
   private static Message append(long to, long commit, Entry... entries) {
     return new Message.AppendRequest(1, to, 5, 9, 5, commit, List.of(entries));
@@ -71,8 +46,8 @@ class CommitNewsTest {
     entriesEvery(GAP);
     assertThat(news.sift(List.of(append(2, 8), HEARTBEAT, append(3, 8)))).containsExactly(HEARTBEAT);
     assertThat(news.due()).isEmpty();
-    assertThat(clock.wakesWithin).isCloseTo(2 * GAP, within(10L));
-    clock.nanos += clock.wakesWithin;
+    assertThat(clock.wakesWithinNanos).isCloseTo(2 * GAP, within(10L));
+    clock.nanos += clock.wakesWithinNanos;
     assertThat(news.due()).containsExactly(append(2, 8), append(3, 8));
     assertThat(news.waits()).isFalse();
   }
@@ -82,7 +57,7 @@ class CommitNewsTest {
     entriesEvery(GAP);
     assertThat(news.sift(List.of(append(2, 7)))).isEmpty();
     assertThat(news.due()).isEmpty();
-    clock.nanos += clock.wakesWithin - 1;
+    clock.nanos += clock.wakesWithinNanos - 1;
     assertThat(news.sift(List.of(append(2, 8)))).isEmpty();
     clock.nanos++;
     assertThat(news.due()).containsExactly(append(2, 8));

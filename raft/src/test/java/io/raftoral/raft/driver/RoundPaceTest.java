@@ -5,34 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class RoundPaceTest {
-  private final Clock clock = new Clock();
+  private final StillHost clock = new StillHost();
   private final RoundPace pace = new RoundPace(clock);
   private long index;
-
-  /** A host whose clock stands still. */
-  private static final class Clock implements DriverHost {
-    private long nanos = -3;
-    private long wakesWithinNanos;
-
-    @Override
-    public void wakeWithin(long atMost) {
-      wakesWithinNanos = atMost;
-    }
-
-    @Override
-    public void wake() {}
-
-    @Override
-    public void runApply(long group, Runnable task) {}
-
-    @Override
-    public long nanoTime() {
-      return nanos;
-    }
-
-    @Override
-    public void failed(Throwable cause) {}
-  }
 
   /** Entries that took so long, one after the other. */
   private void rounds(long writeNanos, long roundNanos) {

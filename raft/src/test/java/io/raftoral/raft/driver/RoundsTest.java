@@ -10,35 +10,11 @@ class RoundsTest {
   private static final long WRITE_NANOS = 200_000;
   private static final long ROUND_NANOS = 300_000;
 
-  private final Clock clock = new Clock();
+  private final StillHost clock = new StillHost();
   private final Rounds rounds = new Rounds(clock);
   private final Rounds.Share one = rounds.new Share();
   private final Rounds.Share other = rounds.new Share();
   private long index;
-
-  private static final class Clock implements DriverHost {
-    private long nanos = -3;
-    private long wakesWithin = -1;
-
-    @Override
-    public void wake() {}
-
-    @Override
-    public void wakeWithin(long atMost) {
-      wakesWithin = atMost;
-    }
-
-    @Override
-    public void runApply(long group, Runnable task) {}
-
-    @Override
-    public long nanoTime() {
-      return nanos;
-    }
-
-    @Override
-    public void failed(Throwable cause) {}
-  }
 
   @BeforeEach
   void learnsHowLongRoundsTake() {
@@ -114,9 +90,9 @@ class RoundsTest {
     propose(one);
     assertThat(holds(other)).isTrue();
 
-    clock.nanos += clock.wakesWithin;
+    clock.nanos += clock.wakesWithinNanos;
 
-    assertThat(clock.wakesWithin).isEqualTo(Rounds.MAX_WAIT_FOR_OTHERS_NANOS);
+    assertThat(clock.wakesWithinNanos).isEqualTo(Rounds.MAX_WAIT_FOR_OTHERS_NANOS);
     assertThat(holds(other)).isFalse();
     assertThat(holds(one)).as("its own commands could not be committed sooner").isTrue();
   }

@@ -11,7 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * stand behind it, though it is free. So with this lock virtual threads do not stand in line: they look again until they get it. The
  * others wait as usual.
  *
- * <p>Whoever holds it must not wait for anything but another lock of this kind.
+ * <p>Whoever holds it must not wait for anything but another lock of this kind. The lock of the applier's open batch alone is also held
+ * while the state store is read and written.
  */
 public final class ShortLock extends ReentrantLock implements AutoCloseable {
   /** Some microseconds. */
