@@ -8,11 +8,13 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.workflow.RandomWorkflows;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -59,17 +61,16 @@ final class WatchedGroup implements Group {
     }
   }
 
-  /** Whose slots these commands of the node itself take, and which. */
-  private Map<Holder, BitSet> robbed(List<byte[]> commands) {
-    Map<Holder, BitSet> robbed = new HashMap<>();
+  /** Who has the slots that these commands hand to others, and which. */
+  private Map<Holder, BitSet> moved(List<byte[]> commands) {
+    Map<Holder, BitSet> moved = new LinkedHashMap<>();
     OwnerTable owners = engine.ownership().owners();
     for (byte[] bytes : owners.inForce() ? commands : List.<byte[]>of()) {
       for (WorkflowProto.Assign.Part part : assign(bytes).getPartsList()) {
-        BitSet.valueOf(part.getSlots().toByteArray()).stream().forEach(slot -> robbed.computeIfAbsent(owners.holder(slot), any -> new BitSet()).set(slot));
+        BitSet.valueOf(part.getSlots().toByteArray()).stream().forEach(slot -> moved.computeIfAbsent(owners.holder(slot), any -> new BitSet()).set(slot));
       }
     }
-    robbed.remove(engine.ownership().self());
-    return robbed;
+    return moved;
   }
 
   private static WorkflowProto.Assign assign(byte[] command) {
@@ -82,7 +83,9 @@ final class WatchedGroup implements Group {
 
   @Override
   public void propose(List<byte[]> commands, long term, ProposalListener listener) {
-    Map<Holder, BitSet> robbed = listener.origin() == Message.NOBODY ? robbed(commands) : Map.of();
+    Map<Holder, BitSet> moved = moved(commands);
+    Map<Holder, BitSet> robbed = new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
+    robbed.remove(engine.ownership().self());
     robbed.forEach((holder, slots) -> taking.put(holder, new Take(term, engine.ownership().owners().version(), slots)));
     group.propose(
         commands,
@@ -98,6 +101,12 @@ final class WatchedGroup implements Group {
             if (term != ANY_TERM && appendedIn != term) {
               cluster.checks().violated(Invariant.PROPOSALS, node,
                   "commands for term " + term + " to be appended in that term or nowhere", "they are in term " + appendedIn + " at " + index);
+            }
+            RandomWorkflows workflows = cluster.workflows();
+            if (workflows != null) {
+              moved.remove(Holder.NOBODY);
+              moved.forEach((holder, slots) -> workflows.gives((int) holder.node(), slots));
+              moved.clear();
             }
             listener.appended(appendedIn, index);
           }

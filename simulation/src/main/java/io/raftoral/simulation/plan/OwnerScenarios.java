@@ -111,18 +111,19 @@ final class OwnerScenarios {
 
   /** A node that was restarted gets workflows from others while clients end them, and hears of that late. */
   private List<Fault> givenAndEnded() {
-    List<Fault> faults = new ArrayList<>();
-    faults.add(new Fault.Transfer(atMs, leader));
-    long backMs = atMs + timeoutMs;
-    faults.add(new Fault.Crash(backMs - timeoutMs / 4, away, timeoutMs / 4, false));
-    faults.add(new Fault.SlowApply(backMs, away, 3 * timeoutMs, tenths(1, 3)));
+    // If it is back soon, it takes over from its own former process, and is given little.
+    boolean soon = random.chance(0.25);
+    long downMs = soon ? timeoutMs / 4 : tenths(13, 16);
+    long backMs = atMs + timeoutMs + downMs;
     long slowMs = tenths(1, 2);
-    faults.add(new Fault.DiskSlow(backMs, leader, 3 * timeoutMs, slowMs));
-    faults.add(new Fault.DiskSlow(backMs, heir, 3 * timeoutMs, slowMs));
-    for (int more = 1; more <= 4; more++) {
-      faults.add(new Fault.Rush(backMs + tenths(2, 20), leader, 3 * more));
-    }
-    return faults;
+    return List.of(
+        new Fault.Transfer(atMs, leader),
+        new Fault.Crash(backMs - downMs, away, downMs, false),
+        new Fault.SlowApply(backMs + 1, away, 6 * timeoutMs, tenths(2, 3)),
+        new Fault.DiskSlow(backMs, leader, 6 * timeoutMs, slowMs),
+        new Fault.DiskSlow(backMs, heir, 6 * timeoutMs, slowMs),
+        new Fault.Rush(backMs, leader, 15),
+        new Fault.Rush(backMs + (soon ? tenths(2, 20) : tenths(50, 60)), leader, 15));
   }
 
   /** Messages are lost, and what they asked for may have happened all the same. */

@@ -20,10 +20,12 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -255,6 +257,11 @@ public final class RandomWorkflows implements EngineSetup {
   /** Many clients at once start their workflows, or ask them to end if they run. */
   public void rush(int requests) {
     clients.stream().limit(requests).forEach(WorkflowClient::hurries);
+  }
+
+  /** A leader has appended that these slots, which a node has, go to another one. */
+  public void gives(int node, BitSet slots) {
+    clients.forEach(client -> client.gives(node, slots));
   }
 
   /** What the active engine still has of workflows that are all over, null if nothing. */

@@ -19,8 +19,10 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,7 @@ final class WorkflowClient {
   private boolean healed;
   private final Lives lives = new Lives();
   private boolean restarting;
+  private boolean endsWithAGift;
   private Answer.@Nullable Started started;
   private @Nullable RunEnd ended;
 
@@ -144,12 +147,30 @@ final class WorkflowClient {
     healed = true;
   }
 
-  /** The client does at once what it would do later: starts its workflow, or gives it up. */
+  /** The client does at once what it would do later: starts its workflow, or gives it up. A busy one first waits until workflows move. */
   void hurries() {
     if (!begun && !healed) {
       begin();
-    } else if (requests != null && started != null && ended == null && !restarting && !lives.origin().exists()) {
-      requests.end();
+    } else if (endsWithAGift || !scene.busy()) {
+      ifItRuns(WorkflowRequests::end);
+    }
+    endsWithAGift = scene.busy();
+  }
+
+  /** A node gives slots away. It may still believe that it acts for them when the client asks it to end the workflow. */
+  void gives(int node, BitSet slots) {
+    if (endsWithAGift && !healed) {
+      later(() -> cluster.onNode(node, engine -> {
+        if (slots.get(engine.requests().ownerSlot(id))) {
+          ifItRuns(asking -> asking.end(node));
+        }
+      }));
+    }
+  }
+
+  private void ifItRuns(Consumer<WorkflowRequests> action) {
+    if (requests != null && started != null && ended == null && !restarting && !lives.origin().exists()) {
+      action.accept(requests);
     }
   }
 

@@ -133,11 +133,16 @@ final class WorkflowRequests {
 
   /** The client wants the workflow to end, now. */
   void end() {
+    end(1 + random.nextInt(cluster.nodes()));
+  }
+
+  /** The same, and it asks this node first. */
+  void end(int node) {
     if (!ends) {
       ends = true;
       terminates = random.chance(busy ? 0.8 : 0.2);
     }
-    attempt(Step.END);
+    attempt(Step.END, node);
   }
 
   private void next() {
@@ -157,6 +162,10 @@ final class WorkflowRequests {
 
   /** Asks any node, and another one if no answer comes. */
   private void attempt(Step step) {
+    attempt(step, 1 + random.nextInt(cluster.nodes()));
+  }
+
+  private void attempt(Step step, int node) {
     if (ended) {
       return;
     }
@@ -171,7 +180,7 @@ final class WorkflowRequests {
         }
       }
     });
-    cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> ask(engine, step, mine));
+    cluster.onNode(node, engine -> ask(engine, step, mine));
   }
 
   private void ask(WorkflowEngine engine, Step step, int mine) {
