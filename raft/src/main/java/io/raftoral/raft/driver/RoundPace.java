@@ -16,6 +16,8 @@ package io.raftoral.raft.driver;
  * the next one begins later, by as much as rounds have waited. It does not wait for commands that are unlikely to come: not if none came
  * during the last round, and not once there are as many as were in it and came meanwhile, which is all clients that wait for answers.
  *
+ * <p><b>For clients that come back at once</b> the next round waits under any load, as long as that pays: see {@link Lockstep}.
+ *
  * <p>Measured on the leader, by its own clock, for all of its groups together: {@link Rounds} numbers the rounds. Confined to the loop.
  */
 final class RoundPace {
@@ -37,7 +39,11 @@ final class RoundPace {
   /** The weight of the newest measurement in the average is one of so many parts. */
   private static final int SMOOTHING = 8;
 
+  /** Clients that come back are waited for as long as so many rounds take. */
+  static final int PATIENCE_ROUNDS = 2;
+
   private final DriverHost host;
+  private final Lockstep lockstep = new Lockstep();
 
   /** The number of the newest round. */
   private long proposed;
@@ -85,19 +91,30 @@ final class RoundPace {
       meanwhile = waiting;
       return waiting < Math.max(ENOUGH_COMMANDS, inRound);
     }
-    long queuedNanos = roundNanos - quickest;
-    if (queuedNanos < quickest || meanwhile == 0 || waiting >= Math.min(ENOUGH_COMMANDS, inRound + meanwhile)) {
+    if (waiting >= expected()) {
       return false;
     }
-    long leftNanos = endedNanos + Math.min(MAX_PAUSE_NANOS, queuedNanos) - host.nanoTime();
-    if (leftNanos > 0) {
-      host.wakeWithin(leftNanos);
+    long sinceNanos = host.nanoTime() - endedNanos;
+    long queuedNanos = roundNanos - quickest;
+    long pauseNanos = queuedNanos < quickest || meanwhile == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
+    long patienceNanos = Math.min(MAX_PAUSE_NANOS, PATIENCE_ROUNDS * roundNanos);
+    if (sinceNanos < patienceNanos && lockstep.waits()) {
+      pauseNanos = patienceNanos;
     }
-    return leftNanos > 0;
+    if (sinceNanos < pauseNanos) {
+      host.wakeWithin(pauseNanos - sinceNanos);
+    }
+    return sinceNanos < pauseNanos;
+  }
+
+  /** How many commands are worth waiting for: all clients that wait for answers have one then. */
+  private int expected() {
+    return Math.min(ENOUGH_COMMANDS, inRound + meanwhile);
   }
 
   /** So many commands were proposed in a round. */
   void proposed(long round, int commands) {
+    lockstep.proposed(commands, expected(), meanwhile);
     proposed = round;
     inRound = commands;
     meanwhile = 0;
