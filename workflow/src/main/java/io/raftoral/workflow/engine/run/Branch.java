@@ -385,10 +385,10 @@ final class Branch implements Lingering.Sender {
 
   /** Wakes the thread if it waits. */
   void wakeUp() {
-    try (ShortLock _ = host.hold()) {
+    try (ShortLock lock = host.hold()) {
       EngineRuntime.EngineThread waiting = takeParked();
       if (waiting != null) {
-        waiting.wake();
+        lock.wakeAfter(waiting);
       }
     }
   }

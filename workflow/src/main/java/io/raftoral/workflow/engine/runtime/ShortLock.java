@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.runtime;
 
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A lock that is held for moments, by workflows' threads and the node's own: {@code try (ShortLock _ = lock.hold()) { … }}.
@@ -26,6 +27,9 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   private static final long serialVersionUID = 1;
 
   private final boolean first;
+
+  /** Is woken when the lock is free. Guarded by it. */
+  private transient EngineRuntime.@Nullable EngineThread sleeper;
 
   private ShortLock(boolean first) {
     this.first = first;
@@ -77,8 +81,27 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     return false;
   }
 
+  /**
+   * Wakes a thread that will take this lock, which the caller holds, as soon as it is free. A thread that is woken often takes the
+   * processor of the one that wakes it: it would find the lock held by one that does not run, and pause.
+   */
+  public void wakeAfter(EngineRuntime.EngineThread thread) {
+    if (sleeper == null) {
+      sleeper = thread;
+    } else {
+      thread.wake();
+    }
+  }
+
   @Override
   public void close() {
+    EngineRuntime.EngineThread woken = sleeper;
+    if (woken == null || getHoldCount() > 1) {
+      unlock();
+      return;
+    }
+    sleeper = null;
     unlock();
+    woken.wake();
   }
 }

@@ -62,6 +62,45 @@ class ShortLockTest {
   }
 
   @Test
+  void aThreadThatNeedsItIsWokenOnceWhenItIsFree() {
+    ShortLock lock = ShortLock.first();
+    List<Boolean> wasLocked = new ArrayList<>();
+    try (ShortLock _ = lock.hold()) {
+      try (ShortLock _ = lock.hold()) {
+        lock.wakeAfter(new Sleeper(() -> wasLocked.add(lock.isLocked())));
+      }
+      assertThat(wasLocked).isEmpty();
+    }
+    lock.hold().close();
+    assertThat(wasLocked).containsExactly(false);
+  }
+
+  @Test
+  void ofSeveralThreadsThatNeedItNoneIsForgotten() {
+    ShortLock lock = ShortLock.first();
+    List<String> woken = new ArrayList<>();
+    try (ShortLock _ = lock.hold()) {
+      List.of("a", "b", "c").forEach(name -> lock.wakeAfter(new Sleeper(() -> woken.add(name))));
+    }
+    assertThat(woken).containsExactlyInAnyOrder("a", "b", "c");
+  }
+
+  private record Sleeper(Runnable woken) implements EngineRuntime.EngineThread {
+    @Override
+    public void wake() {
+      woken.run();
+    }
+
+    @Override
+    public void interrupt() {}
+
+    @Override
+    public StackTraceElement[] stackTrace() {
+      return new StackTraceElement[0];
+    }
+  }
+
+  @Test
   void oneThreadAtATimeHasIt() throws InterruptedException {
     for (ShortLock lock : List.of(ShortLock.first(), ShortLock.inner())) {
       AtomicInteger inside = new AtomicInteger();
