@@ -44,8 +44,8 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   private boolean pumping;
 
-  /** The driver wants to pump at some time, whatever comes until then. */
-  private boolean expected;
+  /** When the driver wants to pump at the latest, whatever comes until then. */
+  private long wakesNanos = Long.MAX_VALUE;
 
   SimProcess(SimCluster cluster, World world, SimNode node) {
     this.cluster = cluster;
@@ -195,14 +195,18 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   @Override
   public void wakeWithin(long nanos) {
-    if (!expected) {
-      expected = true;
+    long dueNanos = world.nowNanos() + nanos;
+    if (dueNanos < wakesNanos) {
+      wakesNanos = dueNanos;
       after(
           nanos,
           EventKind.PUMP,
           () -> {
-            expected = false;
-            turn();
+            // An earlier one may have taken its place.
+            if (wakesNanos == dueNanos) {
+              wakesNanos = Long.MAX_VALUE;
+              turn();
+            }
           });
     }
   }
