@@ -16,7 +16,7 @@ package io.raftoral.raft.driver;
  * the next one begins later, by as much as rounds have waited. It does not wait for commands that are unlikely to come: not if none came
  * during the last round, and not once there are as many as were in it and came meanwhile, which is all clients that wait for answers.
  *
- * <p><b>For clients that come back at once</b> the next round waits under any load, as long as that pays: see {@link Lockstep}.
+ * <p><b>For clients that come back at once</b> the next round also waits without load, as long as that pays: see {@link Lockstep}.
  *
  * <p>Measured on the leader, by its own clock, for all of its groups together: {@link Rounds} numbers the rounds. Confined to the loop.
  */
@@ -39,7 +39,7 @@ final class RoundPace {
   /** The weight of the newest measurement in the average is one of so many parts. */
   private static final int SMOOTHING = 8;
 
-  /** Clients that come back are waited for as long as so many rounds take. */
+  /** Clients that come back are waited for as long as so many rounds take, within {@link #MAX_PAUSE_NANOS}. */
   static final int PATIENCE_ROUNDS = 2;
 
   private final DriverHost host;
@@ -94,11 +94,12 @@ final class RoundPace {
     if (waiting >= expected()) {
       return false;
     }
-    long sinceNanos = host.nanoTime() - endedNanos;
+    long nowNanos = host.nanoTime();
+    long sinceNanos = nowNanos - endedNanos;
     long queuedNanos = roundNanos - quickest;
     long pauseNanos = queuedNanos < quickest || meanwhile == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
     long patienceNanos = Math.min(MAX_PAUSE_NANOS, PATIENCE_ROUNDS * roundNanos);
-    if (sinceNanos < patienceNanos && lockstep.waits()) {
+    if (sinceNanos < patienceNanos && lockstep.waits(waiting, nowNanos)) {
       pauseNanos = patienceNanos;
     }
     if (sinceNanos < pauseNanos) {
@@ -114,7 +115,7 @@ final class RoundPace {
 
   /** So many commands were proposed in a round. */
   void proposed(long round, int commands) {
-    lockstep.proposed(commands, expected(), meanwhile);
+    lockstep.proposed(commands, expected(), meanwhile, roundNanos, host.nanoTime());
     proposed = round;
     inRound = commands;
     meanwhile = 0;

@@ -7,7 +7,7 @@ import java.util.Deque;
  * The rounds of all groups that a node leads. They begin together, so their entries share one write here and on each follower, and one
  * frame to each. With a pace for each group, sixteen would keep disks and network busy with sixteen small rounds at a time.
  *
- * <p>A round is over when it is for all groups that have a {@link Share} in it. A group waits for the others for {@link
+ * <p>A round is over when it is for all groups that have a {@link Share} in it. A group waits for the others' round for {@link
  * #MAX_WAIT_FOR_OTHERS_NANOS} at most: their followers may be far away, or gone. Confined to the loop.
  */
 final class Rounds {

@@ -19,9 +19,6 @@ class LockstepTest {
   private static final int ROUNDS = 2_000;
   private static final long NEVER = -1;
 
-  /** The first hears of a round's end after a tenth of a millisecond, the others soon after it. */
-  private static final IntToLongFunction AT_ONCE = place -> 100_000 + place * 20_000L;
-
   private final StillHost clock = new StillHost();
   private final RoundPace pace = new RoundPace(clock);
   private final Random random = new Random(1);
@@ -31,15 +28,20 @@ class LockstepTest {
 
   private long number;
 
-  /** @param delayed whether commands waited for it while no round was under way */
+  /** It is delayed if commands have waited for it while no round was under way. */
   private record Round(int commands, boolean delayed) {}
+
+  /** The first hears of a round's end after a tenth of a millisecond, the others soon after it. */
+  private static long atOnce(int place) {
+    return 100_000 + place * 15_000L;
+  }
 
   /** So many rounds; {@code back} says how long after a round's end each of its clients comes again. */
   private List<Round> rounds(int count, IntToLongFunction back) {
     List<Round> rounds = new ArrayList<>();
     while (rounds.size() < count) {
       boolean delayed = false;
-      while (waiting() == 0 || pace.holds(waiting())) {
+      while (waiting() == 0 || holds()) {
         delayed |= waiting() > 0;
         clock.nanos += STEP_NANOS;
       }
@@ -55,6 +57,16 @@ class LockstepTest {
       rounds.add(new Round(commands, delayed));
     }
     return rounds;
+  }
+
+  /** Between rounds nothing else wakes the loop. */
+  private boolean holds() {
+    clock.wakesWithinNanos = 0;
+    boolean holds = pace.holds(waiting());
+    if (holds) {
+      assertThat(clock.wakesWithinNanos).isBetween(1L, RoundPace.PATIENCE_ROUNDS * ROUND_NANOS);
+    }
+    return holds;
   }
 
   private void round(int commands) {
@@ -86,27 +98,27 @@ class LockstepTest {
   @ValueSource(ints = {2, 4, 16, 30})
   void clientsThatComeBackAtOnceSoonShareEachRound(int clients) {
     join(clients);
-    rounds(3 * Lockstep.TRY_EVERY, AT_ONCE);
-    assertThat(rounds(100, AT_ONCE)).extracting(Round::commands).containsOnly(clients);
+    rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
+    assertThat(rounds(100, LockstepTest::atOnce)).extracting(Round::commands).containsOnly(clients);
   }
 
   @Test
   void aLoneClientNeverWaits() {
     join(1);
-    assertThat(delayed(rounds(ROUNDS, AT_ONCE))).isZero();
+    assertThat(delayed(rounds(ROUNDS, LockstepTest::atOnce))).isZero();
   }
 
   @Test
   void aClientThatLeavesIsWaitedForOnceAndNoLongerThanTwoRoundsTake() {
     join(16);
-    rounds(3 * Lockstep.TRY_EVERY, AT_ONCE);
-    rounds(1, place -> place == 15 ? NEVER : AT_ONCE.applyAsLong(place));
+    rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
+    rounds(1, place -> place == 15 ? NEVER : atOnce(place));
     long before = clock.nanos;
-    assertThat(rounds(1, AT_ONCE)).extracting(Round::commands).containsExactly(15);
+    assertThat(rounds(1, LockstepTest::atOnce)).extracting(Round::commands).containsExactly(15);
     assertThat(clock.nanos - before).isBetween(2 * ROUND_NANOS, 3 * ROUND_NANOS);
     before = clock.nanos;
-    assertThat(rounds(1, AT_ONCE)).extracting(Round::commands).containsExactly(15);
-    assertThat(clock.nanos - before).isEqualTo(AT_ONCE.applyAsLong(14) + ROUND_NANOS);
+    assertThat(rounds(1, LockstepTest::atOnce)).extracting(Round::commands).containsExactly(15);
+    assertThat(clock.nanos - before).isEqualTo(atOnce(14) + ROUND_NANOS);
   }
 
   @ParameterizedTest
@@ -116,10 +128,19 @@ class LockstepTest {
     assertThat(delayed(rounds(ROUNDS, _ -> random.nextLong(40 * ROUND_NANOS)))).isLessThan(ROUNDS / 25);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 16})
+  void quickClientsAreNotHeldUpByOneThatComesJustInTime(int clients) {
+    join(clients);
+    rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
+    List<Round> rounds = rounds(Lockstep.TRY_EVERY / 2, place -> place == 0 ? 2 * ROUND_NANOS - 2 * STEP_NANOS : STEP_NANOS);
+    assertThat(delayed(rounds)).isLessThanOrEqualTo(Lockstep.MAX_CREDIT);
+  }
+
   @Test
   void waitingEndsWhenClientsBeginToTakeTheirTime() {
     join(16);
-    rounds(3 * Lockstep.TRY_EVERY, AT_ONCE);
+    rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
     assertThat(delayed(rounds(Lockstep.TRY_EVERY / 2, _ -> random.nextLong(10 * ROUND_NANOS))))
         .isLessThanOrEqualTo(Lockstep.MAX_CREDIT);
   }
