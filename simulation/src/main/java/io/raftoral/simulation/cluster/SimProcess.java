@@ -195,7 +195,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   @Override
   public void wakeWithin(long nanos) {
-    long dueNanos = world.nowNanos() + nanos;
+    long dueNanos = nanoTime() + nanos;
     if (dueNanos < wakesNanos) {
       wakesNanos = dueNanos;
       after(

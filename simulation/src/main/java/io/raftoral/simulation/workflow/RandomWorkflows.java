@@ -20,7 +20,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.run.EngineConfig;
-import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import java.net.ConnectException;
