@@ -17,11 +17,17 @@ import org.slf4j.Logger;
  * processors two such threads stop every other one. So a thread that holds a carrier for {@link #HELD_MS} is compensated
  * for: Java gets one carrier more, until it lets go.
  *
+ * <p>While others come and go, that takes {@link #LONG_MS}. Code that computes takes the longer the more carriers there are: one pause of
+ * the process would have short effects count as held, then those on their new carriers, until a hundred threads starve the node's own.
+ *
  * <p>Carriers belong to the whole process, and so does the one instance of this class. Any thread.
  */
 final class CarrierCompensator {
   /** How long a carrier may be held before there is another one, and how often that is looked at. */
   static final long HELD_MS = 100;
+
+  /** The same while others end, which shows that some carrier is free now and then. */
+  static final long LONG_MS = 2_000;
 
   /** How many carriers there may be more than usual. */
   static final int MAX_MORE = 100;
@@ -30,6 +36,7 @@ final class CarrierCompensator {
 
   private static final Logger LOG = QueuedLog.of(CarrierCompensator.class);
   private static final long HELD_NANOS = TimeUnit.MILLISECONDS.toNanos(HELD_MS);
+  private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(LONG_MS);
   private static final long IDLE_SECONDS = 10;
 
   private static final int MAX_TRIES = 4_096;
@@ -55,10 +62,16 @@ final class CarrierCompensator {
   /** Whether one of them has got one. */
   private volatile boolean answered = true;
 
+  /** Whether a guest has ended since the last look. */
+  private volatile boolean anyEnded;
+
   /** A thread that runs an application's code. Compared by identity. */
   private static final class Guest {
     private final Thread thread = Thread.currentThread();
     private final long sinceNanos = System.nanoTime();
+
+    /** Confined to the watch's thread. */
+    private boolean isCompensated;
   }
 
   private CarrierCompensator() {
@@ -81,6 +94,9 @@ final class CarrierCompensator {
       body.run();
     } finally {
       guests.remove(guest);
+      if (!anyEnded) {
+        anyEnded = true;
+      }
     }
   }
 
@@ -93,11 +109,14 @@ final class CarrierCompensator {
       int held = 0;
       int waiting = 0;
       long nowNanos = System.nanoTime();
+      long limitNanos = anyEnded ? LONG_NANOS : HELD_NANOS;
+      anyEnded = false;
       for (Guest guest : guests) {
         if (nowNanos - guest.sinceNanos >= HELD_NANOS) {
           Thread.State state = guest.thread.getState();
           if (state == Thread.State.RUNNABLE) {
-            held++;
+            guest.isCompensated |= nowNanos - guest.sinceNanos >= limitNanos;
+            held += guest.isCompensated ? 1 : 0;
           } else {
             waiting++;
           }
