@@ -99,9 +99,9 @@ public final class Ownership {
     relay = new CommandRelay(runtime, times, group, courier, self, appliedTerm, () -> this.owners.inForce());
     permit =
         new Permit(
-            runtime, times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode());
+            runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode());
     intake = new Intake(group);
-    grants = new Grants(runtime, times, group, self, owners, clockMs, policy);
+    grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy);
     this.group = group;
     waiveLease(owners);
   }

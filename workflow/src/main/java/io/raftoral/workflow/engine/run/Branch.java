@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * BranchScope}.
  *
  * <p>All waits of the thread are one: a condition is looked at under the run's lock, and again whenever the thread is woken. Code
- * that changes what a condition may depend on wakes the thread, under the same lock, so that nothing is missed.
+ * that changes what a condition may depend on marks the thread as woken under the same lock, so that nothing is missed.
  */
 final class Branch implements Lingering.Sender {
   /** Says that the thread does not wait for something to come. */

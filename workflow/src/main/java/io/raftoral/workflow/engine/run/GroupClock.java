@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.run;
 
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The group's clock as this node sees it. It never goes back and is never behind what was applied, so that a sleep takes as
@@ -21,99 +22,115 @@ public final class GroupClock {
 
   private final EngineRuntime runtime;
 
-  /** What it showed when it was last looked at, and when that was on the monotonic clock. */
-  private long shownMs;
-
-  /** What it was ahead of {@link #shownMs}. */
-  private long shownNanos;
-
-  private long seenNanos;
-  private long appliedMs;
-  private boolean follows = true;
+  /** Every step of a workflow reads it. No lock: see {@link io.raftoral.workflow.engine.runtime.ShortLock} for what a monitor would do. */
+  private final AtomicReference<Reading> reading;
 
   /**
-   * Whether this node's wall clock is compared with those of other nodes, and {@link #follow} is called again and again.
+   * What it has shown last.
+   *
+   * @param shownNanos what it was ahead of {@code shownMs}
+   * @param seenNanos when that was, on the monotonic clock
+   * @param compared whether this node's wall clock is compared with those of other nodes, and {@link #follow} is called again and again
    */
-  private boolean compared;
+  private record Reading(
+      long shownMs, long shownNanos, long seenNanos, long appliedMs, boolean follows, boolean compared, long correctionMs) {
+    /** What has become of it by now. Within a millisecond that is the same one. */
+    Reading later(long nowNanos, long wallMs) {
+      long passedNanos = Math.max(0, nowNanos - seenNanos);
+      long steadyMs = shownMs + (shownNanos + passedNanos) / NANOS_PER_MS;
+      boolean stillFollows = follows && !(compared && wallMs - steadyMs > MAX_LEAP_MS);
+      long nanos = shownNanos + passedNanos - (stillFollows && wallMs < steadyMs ? passedNanos / SLOWER : 0);
+      long ms = shownMs + nanos / NANOS_PER_MS;
+      boolean isBehind = stillFollows && wallMs > ms;
+      if (ms == shownMs && !isBehind && stillFollows == follows) {
+        return this;
+      }
+      return new Reading(isBehind ? wallMs : ms, isBehind ? 0 : nanos % NANOS_PER_MS, nowNanos, appliedMs, stillFollows, compared, correctionMs);
+    }
 
-  private long correctionMs;
+    Reading showing(long ms, long nowNanos) {
+      return new Reading(ms, 0, nowNanos, appliedMs, follows, compared, correctionMs);
+    }
+
+    Reading applied(long ms) {
+      return ms == appliedMs ? this : new Reading(shownMs, shownNanos, seenNanos, ms, follows, compared, correctionMs);
+    }
+
+    Reading set(boolean nowFollows, boolean nowCompared, long nowCorrectionMs) {
+      return new Reading(shownMs, shownNanos, seenNanos, appliedMs, nowFollows, nowCompared, nowCorrectionMs);
+    }
+  }
 
   /** A clock that has seen nothing but this node's wall clock. */
   public GroupClock(EngineRuntime runtime) {
     this.runtime = runtime;
-    shownMs = runtime.nowMs();
-    seenNanos = runtime.nanoTime();
+    reading = new AtomicReference<>(new Reading(runtime.nowMs(), 0, runtime.nanoTime(), 0, true, false, 0));
   }
 
   /** The time, in milliseconds since 1970. */
-  public synchronized long nowMs() {
-    long nowNanos = runtime.nanoTime();
-    long passedNanos = Math.max(0, nowNanos - seenNanos);
-    seenNanos = nowNanos;
-    long wallMs = wallMs();
-    long steadyMs = shownMs + (shownNanos + passedNanos) / NANOS_PER_MS;
-    if (compared && wallMs - steadyMs > MAX_LEAP_MS) {
-      follows = false;
-    }
-    if (follows && wallMs < steadyMs) {
-      passedNanos -= passedNanos / SLOWER;
-    }
-    shownNanos += passedNanos;
-    shownMs += shownNanos / NANOS_PER_MS;
-    shownNanos %= NANOS_PER_MS;
-    if (follows && wallMs > shownMs) {
-      show(wallMs);
-    }
-    return shownMs;
+  public long nowMs() {
+    return now().shownMs;
   }
 
-  private long wallMs() {
-    return runtime.nowMs() + correctionMs;
+  @SuppressWarnings("ReferenceEquality") // All processors would fight over a reading that is written though it is the same.
+  private Reading now() {
+    while (true) {
+      Reading before = reading.get();
+      Reading now = later(before);
+      if (now == before || reading.compareAndSet(before, now)) {
+        return now;
+      }
+    }
   }
 
-  private void show(long ms) {
-    shownMs = ms;
-    shownNanos = 0;
+  private Reading later(Reading before) {
+    return before.later(runtime.nanoTime(), wallMs(before));
+  }
+
+  private long wallMs(Reading with) {
+    return runtime.nowMs() + with.correctionMs;
   }
 
   /** A command was applied that carried this time. */
-  public synchronized void applied(long timeMs) {
-    appliedMs = timeMs;
-    if (timeMs > nowMs()) {
-      show(timeMs);
-    }
+  public void applied(long timeMs) {
+    reading.updateAndGet(
+        before -> {
+          Reading now = later(before).applied(timeMs);
+          return timeMs > now.shownMs ? now.showing(timeMs, runtime.nanoTime()) : now;
+        });
   }
 
   /**
    * This node's wall clock is compared with others: until {@link #follow}, and whenever it leaps, the clock goes on from
    * what was applied. Called before the clock is first read.
    */
-  public synchronized void compare() {
-    compared = true;
-    follows = false;
-    if (appliedMs > 0) {
-      show(appliedMs);
-    }
+  public void compare() {
+    reading.updateAndGet(
+        before -> {
+          Reading now = before.set(false, true, before.correctionMs);
+          return now.appliedMs > 0 ? now.showing(now.appliedMs, runtime.nanoTime()) : now;
+        });
   }
 
   /** From now on it follows this node's wall clock, which is to be put right by {@code changedMs}. */
-  public synchronized void follow(long changedMs) {
-    correctionMs = changedMs;
-    long wallMs = wallMs();
-    // Before anything was applied it may go back: it was never shown.
-    if (wallMs > nowMs() || appliedMs == 0) {
-      show(wallMs);
-    }
-    follows = true;
+  public void follow(long changedMs) {
+    reading.updateAndGet(
+        before -> {
+          Reading now = later(before.set(before.follows, before.compared, changedMs)).set(true, before.compared, changedMs);
+          long wallMs = wallMs(now);
+          // Before anything was applied it may go back: it was never shown.
+          return wallMs > now.shownMs || now.appliedMs == 0 ? now.showing(wallMs, runtime.nanoTime()) : now;
+        });
   }
 
   /** What was applied last; 0 if nothing was. */
-  public synchronized long appliedMs() {
-    return appliedMs;
+  public long appliedMs() {
+    return reading.get().appliedMs;
   }
 
   /** How far it is ahead of the wall clock that it follows, in milliseconds. */
-  public synchronized long aheadMs() {
-    return follows ? Math.max(0, nowMs() - wallMs()) : 0;
+  public long aheadMs() {
+    Reading now = now();
+    return now.follows ? Math.max(0, now.shownMs - wallMs(now)) : 0;
   }
 }

@@ -7,6 +7,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Applied;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Command;
@@ -56,6 +57,7 @@ public final class Places implements Lingering.Sender {
 
   private static final Logger LOG = QueuedLog.of(Places.class);
 
+  private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
   private final Ownership ownership;
   private final GroupClock clock;
@@ -68,7 +70,7 @@ public final class Places implements Lingering.Sender {
   /** Places whose bodies have returned. The group hears of them with the next question or outcome, or in a moment. */
   private final Queue<Long> returned = new ConcurrentLinkedQueue<>();
 
-  // Guarded by this; what is volatile is also read without the lock.
+  // Guarded by the lock; what is volatile is also read without the lock.
 
   /** The places that effects have or wait for, by number. */
   private final Map<Long, Asked> asked = new LinkedHashMap<>();
@@ -174,7 +176,7 @@ public final class Places implements Lingering.Sender {
 
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
     boolean isToCome(List<Long> numbers) {
-      synchronized (Places.this) {
+      try (ShortLock _ = lock.hold()) {
         if (isHeldBack()) {
           askAgain(this);
         }
@@ -195,7 +197,7 @@ public final class Places implements Lingering.Sender {
     /** The thread that waits ends, and not the run: if that comes to the effect again here, it finds its place. */
     void leave() {
       boolean returns = returns();
-      synchronized (Places.this) {
+      try (ShortLock _ = lock.hold()) {
         maySleep = true;
         if (returns && asked.get(number) == this) {
           left.computeIfAbsent(run.run(), _ -> new ArrayList<>()).add(this);
@@ -220,7 +222,7 @@ public final class Places implements Lingering.Sender {
     }
 
     private void giveBackIfLeft() {
-      synchronized (Places.this) {
+      try (ShortLock _ = lock.hold()) {
         List<Asked> ofRun = left.get(run.run());
         if (ofRun != null && ofRun.contains(this)) {
           forget(this);
@@ -242,7 +244,7 @@ public final class Places implements Lingering.Sender {
     /** The body has returned, and whom it has called is done: the next effect of this process has the place, or the group. */
     void passOn() {
       Asked next;
-      synchronized (Places.this) {
+      try (ShortLock _ = lock.hold()) {
         if (!begun || asked.get(number) != this) {
           giveBack();
           return;
@@ -292,7 +294,7 @@ public final class Places implements Lingering.Sender {
 
     /** The body has returned, or is not to run. Once is enough, and does nothing to a place that was {@linkplain #leave left}. */
     void giveBack() {
-      synchronized (Places.this) {
+      try (ShortLock _ = lock.hold()) {
         if (!left.getOrDefault(run.run(), List.of()).contains(this) && asked.remove(number, this)) {
           seats.remove(seat, this);
           if (!isHeldBack()) {
@@ -310,7 +312,7 @@ public final class Places implements Lingering.Sender {
   Asked ask(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, Runnable wake) {
     Asked place = new Asked(entry, run, effect, new Seat(run.run(), branch, position), wake);
     long question = LentPlaces.NONE;
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       Asked sitting = seats.put(place.seat, place);
       Asked before = sitting == null || sitting.begun ? null : sitting;
       if (before != null) {
@@ -349,7 +351,7 @@ public final class Places implements Lingering.Sender {
     if (!entry.key().isEmpty()) {
       return false;
     }
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       return lent.isQuick(entry);
     }
   }
@@ -371,23 +373,27 @@ public final class Places implements Lingering.Sender {
   }
 
   /** The process is about to end, and keeps no place that no effect has. */
-  synchronized void leaving() {
-    leaving = true;
-    lent.close();
-    sendLingering();
+  void leaving() {
+    try (ShortLock _ = lock.hold()) {
+      leaving = true;
+      lent.close();
+      sendLingering();
+    }
   }
 
   /** A run has ended: it does not come back for its places. */
-  synchronized void ended(long run) {
-    if (!left.isEmpty()) {
-      giveBack(left.remove(run));
+  void ended(long run) {
+    try (ShortLock _ = lock.hold()) {
+      if (!left.isEmpty()) {
+        giveBack(left.remove(run));
+      }
     }
   }
 
   /** Other processes act for some runs from now on, which ask for places of their own. */
   void ownershipChanged() {
     List<Asked> all;
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       all = left.values().stream().flatMap(List::stream).toList();
     }
     for (Asked place : all) {
@@ -447,9 +453,11 @@ public final class Places implements Lingering.Sender {
     runtime.schedule(AGAIN_MS, () -> askLater(place, number));
   }
 
-  private synchronized void askLater(Asked place, long number) {
-    if (!stopped && !place.given && place.number == number && asked.remove(number, place)) {
-      ask(place);
+  private void askLater(Asked place, long number) {
+    try (ShortLock _ = lock.hold()) {
+      if (!stopped && !place.given && place.number == number && asked.remove(number, place)) {
+        ask(place);
+      }
     }
   }
 
@@ -494,9 +502,11 @@ public final class Places implements Lingering.Sender {
     send(new Command.PassPlace(clock.nowMs(), self, number, run, effect, passes), () -> ifAsked(number, () -> report(number, run, effect, passes)));
   }
 
-  private synchronized void ifAsked(long number, Runnable action) {
-    if (asked.containsKey(number)) {
-      action.run();
+  private void ifAsked(long number, Runnable action) {
+    try (ShortLock _ = lock.hold()) {
+      if (asked.containsKey(number)) {
+        action.run();
+      }
     }
   }
 
@@ -528,13 +538,15 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  private synchronized void keep() {
-    keeping = null;
-    lent.tidy();
-    if (!asked.isEmpty() && !stopped) {
-      // If it is lost, the next one will do.
-      send(new Command.KeepPlaces(clock.nowMs(), self), () -> {});
-      keepLater();
+  private void keep() {
+    try (ShortLock _ = lock.hold()) {
+      keeping = null;
+      lent.tidy();
+      if (!asked.isEmpty() && !stopped) {
+        // If it is lost, the next one will do.
+        send(new Command.KeepPlaces(clock.nowMs(), self), () -> {});
+        keepLater();
+      }
     }
   }
 
@@ -545,10 +557,12 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  private synchronized void sweep() {
-    sweeping = false;
-    lent.sweep();
-    sweepLater();
+  private void sweep() {
+    try (ShortLock _ = lock.hold()) {
+      sweeping = false;
+      lent.sweep();
+      sweepLater();
+    }
   }
 
   private final class Borrower implements LentPlaces.Borrower {
@@ -597,7 +611,7 @@ public final class Places implements Lingering.Sender {
       return;
     }
     Asked place;
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       place = asked.get(answer.number());
       if (place == null && answer.given()) {
         giveBack(answer.number());
@@ -625,8 +639,10 @@ public final class Places implements Lingering.Sender {
   }
 
   /** Others wait for places that may have been lent, or do not any more. */
-  synchronized void applied(Applied.LendingChanged changed) {
-    lent.changed(changed.queue(), changed.lending());
+  void applied(Applied.LendingChanged changed) {
+    try (ShortLock _ = lock.hold()) {
+      lent.changed(changed.queue(), changed.lending());
+    }
   }
 
   /** The group has heard a process. */
@@ -635,7 +651,7 @@ public final class Places implements Lingering.Sender {
       return;
     }
     List<Asked> held = List.of();
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       boolean before = isHeard();
       heardMs = seen.silentMs() - seen.keptMs();
       boolean sooner = seen.keptMs() < silenceMs;
@@ -655,7 +671,7 @@ public final class Places implements Lingering.Sender {
   /** The group has taken places of this process: who has not begun has to ask again. What runs goes on. */
   void applied(Applied.PlacesLost lost) {
     if (lost.holder().equals(self)) {
-      synchronized (this) {
+      try (ShortLock _ = lock.hold()) {
         lent.endAll();
         asked.values().stream().filter(place -> !place.begun).toList().forEach(this::askAgain);
       }
@@ -668,7 +684,7 @@ public final class Places implements Lingering.Sender {
    */
   void restored() {
     List<Asked> given = new ArrayList<>();
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       lent.endAll();
       Map<Long, Boolean> known = reader.placesAskedBy(self);
       known.keySet().forEach(number -> numbers = Math.max(numbers, number));
@@ -689,7 +705,9 @@ public final class Places implements Lingering.Sender {
   }
 
   /** Nothing is sent any more. */
-  synchronized void stop() {
-    stopped = true;
+  void stop() {
+    try (ShortLock _ = lock.hold()) {
+      stopped = true;
+    }
   }
 }

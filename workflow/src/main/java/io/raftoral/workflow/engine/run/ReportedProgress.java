@@ -6,6 +6,7 @@ import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -25,12 +26,13 @@ final class ReportedProgress implements EffectProgress {
 
   private static final Logger LOG = QueuedLog.of(ReportedProgress.class);
 
+  private final ShortLock lock = ShortLock.first();
   private final RunContext context;
   private final Branch branch;
   private final long term;
   private final long first;
 
-  // Guarded by this.
+  // Guarded by the lock.
   private byte @Nullable [] latest;
   private boolean sending;
   private boolean over;
@@ -68,7 +70,7 @@ final class ReportedProgress implements EffectProgress {
   public void report(Object progress) {
     Type type = progress == null ? Void.class : progress.getClass();
     Result encoded = sealed(context.payload("the progress of an effect", type, progress));
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       reportedNanos = runtime().nanoTime();
       if (!(encoded instanceof Result.Value value)) {
         // An exception would end the effect in the middle of its work, and another attempt would do that work again.
@@ -94,22 +96,24 @@ final class ReportedProgress implements EffectProgress {
     }
   }
 
-  private synchronized void send() {
-    byte[] json = latest;
-    // Looked at before it is asked whether the effect was left: after that it may be another attempt's.
-    long position = sending && json != null ? branch.journal().next() : 0;
-    if (sending && json != null && !left) {
-      sending = false;
-      // If it is lost, another attempt begins where an earlier report was.
-      context.services().propose(new Command.Progress(
-                      context.services().clock().nowMs(),
-                      context.info().run(),
-                      context.info().slot(),
-                      branch.path(),
-                      term,
-                      position,
-                      first,
-                      json));
+  private void send() {
+    try (ShortLock _ = lock.hold()) {
+      byte[] json = latest;
+      // Looked at before it is asked whether the effect was left: after that it may be another attempt's.
+      long position = sending && json != null ? branch.journal().next() : 0;
+      if (sending && json != null && !left) {
+        sending = false;
+        // If it is lost, another attempt begins where an earlier report was.
+        context.services().propose(new Command.Progress(
+                        context.services().clock().nowMs(),
+                        context.info().run(),
+                        context.info().slot(),
+                        branch.path(),
+                        term,
+                        position,
+                        first,
+                        json));
+      }
     }
   }
 
@@ -126,7 +130,7 @@ final class ReportedProgress implements EffectProgress {
   @SuppressWarnings("unchecked") // the value was read as this type
   private <P> Optional<P> read(Type type) {
     byte @Nullable [] json;
-    synchronized (this) {
+    try (ShortLock _ = lock.hold()) {
       json = latest;
     }
     if (json == null) {
@@ -152,22 +156,26 @@ final class ReportedProgress implements EffectProgress {
   }
 
   /** Calls {@code late} if nothing is reported for {@code silenceMs}. */
-  synchronized void watch(long silenceMs, Runnable late) {
-    if (silenceMs == EffectCall.NO_LIMIT || over) {
-      return;
-    }
-    long silentMs = (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
-    if (silentMs >= silenceMs) {
-      silent = true;
-      late.run();
-    } else {
-      var _ = runtime().schedule(silenceMs - silentMs, () -> watch(silenceMs, late));
+  void watch(long silenceMs, Runnable late) {
+    try (ShortLock _ = lock.hold()) {
+      if (silenceMs == EffectCall.NO_LIMIT || over) {
+        return;
+      }
+      long silentMs = (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
+      if (silentMs >= silenceMs) {
+        silent = true;
+        late.run();
+      } else {
+        var _ = runtime().schedule(silenceMs - silentMs, () -> watch(silenceMs, late));
+      }
     }
   }
 
   /** Whether the effect was interrupted since it reported nothing. */
-  synchronized boolean silent() {
-    return silent;
+  boolean silent() {
+    try (ShortLock _ = lock.hold()) {
+      return silent;
+    }
   }
 
   /** The workflow has stopped waiting for the effect: what it reports from now on is ignored. */
@@ -176,8 +184,10 @@ final class ReportedProgress implements EffectProgress {
   }
 
   /** The effect is over. What it has reported goes before its outcome. */
-  synchronized void end() {
-    send();
-    over = true;
+  void end() {
+    try (ShortLock _ = lock.hold()) {
+      send();
+      over = true;
+    }
   }
 }

@@ -52,6 +52,11 @@ public interface EngineRuntime {
     schedule(delayMs, task);
   }
 
+  /** The same, with timers that no workflow can hold up. Their tasks must not take the lock of a run, as others do. */
+  default EngineRuntime steady() {
+    return this;
+  }
+
   /**
    * Runs an application's code on the calling thread. It may compute or block for as long as it likes; the others go on
    * meanwhile.

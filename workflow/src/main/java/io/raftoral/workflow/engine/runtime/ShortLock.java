@@ -19,8 +19,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   /** Some microseconds. */
   private static final int LOOKS = 100;
 
-  /** Some milliseconds: longer than the system mostly leaves out a thread that could run. */
-  private static final int MAX_LOOKS = 100_000;
+  /** Some tens of milliseconds: longer than a busy system leaves out a thread that could run. */
+  private static final int MAX_LOOKS = 2_000_000;
 
   private static final int MAX_YIELDS = 10;
   private static final long PAUSE_NANOS = 50_000;
@@ -82,8 +82,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /**
-   * Wakes a thread that will take this lock, which the caller holds, as soon as it is free. A thread that is woken often takes the
-   * processor of the one that wakes it: it would find the lock held by one that does not run, and pause.
+   * Wakes a thread that will take this lock, which the caller holds: the first one when it is free, any more at once. A thread that is
+   * woken often takes the processor of the one that wakes it: it would find the lock held by one that does not run, and pause.
    */
   public void wakeAfter(EngineRuntime.EngineThread thread) {
     if (sleeper == null) {

@@ -10,6 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The production runtime: a virtual thread for each of the engine's, one platform thread for timers and one for what blocks on
@@ -23,6 +24,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private final LongSupplier wallClock;
   private final ForkJoinPool timers;
   private final ExecutorService background;
+  private final @Nullable VirtualThreadRuntime steady;
 
   /**
    * A runtime of its own for one node.
@@ -35,6 +37,12 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   /** A runtime of its own for one node, with another wall clock than the system's. */
   public VirtualThreadRuntime(String name, LongSupplier wallClock) {
+    this(name, wallClock, new VirtualThreadRuntime(name + "-steady", wallClock, null));
+  }
+
+  /** Threads are started when they are first needed. */
+  private VirtualThreadRuntime(String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime steady) {
+    this.steady = steady;
     this.name = name;
     this.wallClock = wallClock;
     timers = timers(name + "-timers");
@@ -110,6 +118,11 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   }
 
   @Override
+  public EngineRuntime steady() {
+    return steady == null ? this : steady;
+  }
+
+  @Override
   public void lend(Runnable body) {
     CarrierCompensator.OF_PROCESS.lend(body);
   }
@@ -128,6 +141,9 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   public void close() {
     timers.shutdownNow();
     background.shutdown();
+    if (steady != null) {
+      steady.close();
+    }
   }
 
   private record VirtualThread(Thread thread) implements EngineThread {

@@ -3,7 +3,9 @@ package io.raftoral.workflow.engine.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class GroupClockTest {
   private static final long NOON = 1_800_000_000_000L;
@@ -16,6 +18,7 @@ class GroupClockTest {
   static final class Times implements EngineRuntime {
     private long wallMs = NOON;
     private long nanos;
+    private volatile Runnable onLook = () -> {};
 
     void pass(long ms) {
       wallMs += ms;
@@ -29,6 +32,7 @@ class GroupClockTest {
 
     @Override
     public long nanoTime() {
+      onLook.run();
       return nanos;
     }
 
@@ -129,5 +133,38 @@ class GroupClockTest {
     assertThat(clock.nowMs()).isEqualTo(NOON + 2_000);
     clock.follow(0);
     assertThat(clock.nowMs()).isEqualTo(NOON + 2_000 + DAY);
+  }
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack() throws InterruptedException {
+    CompletableFuture<Boolean> inside = new CompletableFuture<>();
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    times.pass(5);
+    times.onLook =
+        () -> {
+          if (inside.complete(true)) {
+            goesOn.join();
+          }
+        };
+    Thread reader = Thread.ofVirtual().start(clock::nowMs);
+    inside.join();
+
+    clock.applied(NOON + 1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+    goesOn.complete(true);
+    reader.join();
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+  }
+
+  @Test
+  void readingItManyTimesAMillisecondChangesNothingOfItsPace() {
+    clock.applied(NOON + 1_000);
+    for (int look = 1; look <= 10_000; look++) {
+      times.nanos = look * 100_000L;
+      times.wallMs = NOON + look / 10;
+      var _ = clock.nowMs();
+    }
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + 1_000 - 1_000 / GroupClock.SLOWER);
   }
 }

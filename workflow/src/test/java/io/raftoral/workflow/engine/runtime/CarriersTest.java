@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -63,6 +64,25 @@ class CarriersTest {
       thread.join();
     }
     assertThat(last.getCount()).isZero();
+  }
+
+  @Test
+  void steadyTimersGoOffWhileAnotherOneWaitsForAWorkflow() throws InterruptedException {
+    try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n")) {
+      CompletableFuture<Boolean> wentOff = new CompletableFuture<>();
+      CountDownLatch over = new CountDownLatch(1);
+      var _ =
+          runtime.schedule(
+              0,
+              () -> {
+                runtime.steady().pulse(0, () -> wentOff.complete(true));
+                while (!wentOff.isDone() && !Thread.currentThread().isInterrupted()) {
+                  LockSupport.parkNanos(1_000);
+                }
+                over.countDown();
+              });
+      assertThat(over.await(30, TimeUnit.SECONDS)).isTrue();
+    }
   }
 
   @Test
