@@ -37,10 +37,12 @@ final class ReportedProgress implements EffectProgress {
   private boolean sending;
   private boolean over;
   private long reportedNanos;
-  private boolean silent;
 
   /** Whether a report could not be kept, which is said once. */
   private boolean lost;
+
+  /** Read without the lock, by those who hold the run's: whoever has this one may wait for that. */
+  private volatile boolean silent;
 
   /**
    * Whether the workflow has stopped waiting for the effect. Not guarded: the caller holds locks that this one's holder may
@@ -173,9 +175,7 @@ final class ReportedProgress implements EffectProgress {
 
   /** Whether the effect was interrupted since it reported nothing. */
   boolean silent() {
-    try (ShortLock _ = lock.hold()) {
-      return silent;
-    }
+    return silent;
   }
 
   /** The workflow has stopped waiting for the effect: what it reports from now on is ignored. */
