@@ -2,11 +2,16 @@ package io.raftoral.workflow.engine.runtime;
 
 import io.raftoral.proto.log.QueuedLog;
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import jdk.management.VirtualThreadSchedulerMXBean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,29 +19,15 @@ import org.slf4j.Logger;
 /**
  * Keeps virtual threads going while applications' code holds their carriers. Java has as many carriers as processors, and a
  * virtual thread gives its own back when it waits, but not while it computes, reads a file or is in native code: on two
- * processors two such threads stop every other one. So a thread that holds a carrier for {@link #HELD_MS} is compensated
- * for: Java gets one carrier more, until it lets go.
- *
- * <p>While others come and go, that takes {@link #LONG_MS}. Code that computes takes the longer the more carriers there are: one pause of
- * the process would have short effects count as held, then those on their new carriers, until a hundred threads starve the node's own.
+ * processors two such threads stop every other one. So a thread that holds a carrier for long is compensated for: Java gets one carrier
+ * more, until it lets go. {@link CarrierNeed} says when.
  *
  * <p>Carriers belong to the whole process, and so does the one instance of this class. Any thread.
  */
 final class CarrierCompensator {
-  /** How long a carrier may be held before there is another one, and how often that is looked at. */
-  static final long HELD_MS = 100;
-
-  /** The same while others end, which shows that some carrier is free now and then. */
-  static final long LONG_MS = 2_000;
-
-  /** How many carriers there may be more than usual. */
-  static final int MAX_MORE = 100;
-
   static final CarrierCompensator OF_PROCESS = new CarrierCompensator();
 
   private static final Logger LOG = QueuedLog.of(CarrierCompensator.class);
-  private static final long HELD_NANOS = TimeUnit.MILLISECONDS.toNanos(HELD_MS);
-  private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(LONG_MS);
   private static final long IDLE_SECONDS = 10;
 
   private static final int MAX_TRIES = 4_096;
@@ -44,34 +35,28 @@ final class CarrierCompensator {
   /** How many carriers Java allows, unless told otherwise. */
   private static final int MOST_CARRIERS = 256;
 
-  private final Set<Guest> guests = ConcurrentHashMap.newKeySet();
+  private final Set<Lodger> guests = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean watching = new AtomicBoolean();
   private final ScheduledThreadPoolExecutor watch =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("raftoral-carriers").factory());
 
   // Confined to the watch's thread.
   private @Nullable VirtualThreadSchedulerMXBean scheduler;
+  private final CarrierNeed need = new CarrierNeed();
   private int more;
 
   /** How many threads were started last to see whether any gets a carrier. */
   private int tries = 1;
 
-  /** How many of those who wait are thought to keep their carriers: in native code, for example. */
-  private int pinned;
-
   /** Whether one of them has got one. */
   private volatile boolean answered = true;
 
-  /** Whether a guest has ended since the last look. */
-  private volatile boolean anyEnded;
-
-  /** A thread that runs an application's code. Compared by identity. */
-  private static final class Guest {
+  private static final class Lodger extends CarrierNeed.Guest {
     private final Thread thread = Thread.currentThread();
-    private final long sinceNanos = System.nanoTime();
 
-    /** Confined to the watch's thread. */
-    private boolean isCompensated;
+    Lodger() {
+      super(System.nanoTime());
+    }
   }
 
   private CarrierCompensator() {
@@ -85,7 +70,7 @@ final class CarrierCompensator {
       body.run();
       return;
     }
-    Guest guest = new Guest();
+    Lodger guest = new Lodger();
     guests.add(guest);
     if (!watching.get() && watching.compareAndSet(false, true)) {
       again();
@@ -94,37 +79,24 @@ final class CarrierCompensator {
       body.run();
     } finally {
       guests.remove(guest);
-      if (!anyEnded) {
-        anyEnded = true;
-      }
     }
   }
 
   private void again() {
-    var _ = watch.schedule(this::look, HELD_MS, TimeUnit.MILLISECONDS);
+    var _ = watch.schedule(this::look, CarrierNeed.HELD_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private void look() {
     try {
-      int held = 0;
-      int waiting = 0;
       long nowNanos = System.nanoTime();
-      long limitNanos = anyEnded ? LONG_NANOS : HELD_NANOS;
-      anyEnded = false;
-      for (Guest guest : guests) {
-        if (nowNanos - guest.sinceNanos >= HELD_NANOS) {
-          Thread.State state = guest.thread.getState();
-          if (state == Thread.State.RUNNABLE) {
-            guest.isCompensated |= nowNanos - guest.sinceNanos >= limitNanos;
-            held += guest.isCompensated ? 1 : 0;
-          } else {
-            waiting++;
-          }
-        }
+      List<Lodger> old = guests.stream().filter(guest -> nowNanos - guest.sinceNanos >= CarrierNeed.HELD_NANOS).toList();
+      old.forEach(guest -> guest.runs = guest.thread.getState() == Thread.State.RUNNABLE);
+      boolean free = answered;
+      if (more > 0 || !old.isEmpty() && (!free || old.stream().anyMatch(guest -> guest.runs))) {
+        int usual = scheduler().getParallelism() - more;
+        have(usual, need.look(old, cpuNanos(), usual, free, nowNanos));
       }
-      pinned = Math.min(pinned + (answered ? 0 : 1), waiting);
-      have(Math.min(MAX_MORE, held + pinned));
-      if (held + waiting > 0) {
+      if (!old.isEmpty()) {
         probe();
       }
     } catch (RuntimeException | LinkageError unable) {
@@ -167,18 +139,33 @@ final class CarrierCompensator {
             });
   }
 
-  private void have(int wanted) {
-    if (wanted == more) {
-      return;
+  /** The processor time of each carrier, by its id. */
+  private static Map<Long, Long> cpuNanos() {
+    ThreadGroup all = Thread.currentThread().getThreadGroup();
+    while (all.getParent() != null) {
+      all = all.getParent();
     }
+    Thread[] threads = new Thread[all.activeCount() + MOST_CARRIERS];
+    ThreadMXBean times = ManagementFactory.getThreadMXBean();
+    return Arrays.stream(threads, 0, all.enumerate(threads))
+        .filter(thread -> thread.getClass().getSimpleName().equals("CarrierThread"))
+        .collect(Collectors.toMap(Thread::threadId, thread -> times.getThreadCpuTime(thread.threadId())));
+  }
+
+  private VirtualThreadSchedulerMXBean scheduler() {
     VirtualThreadSchedulerMXBean known = scheduler;
     if (known == null) {
       known = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
       scheduler = known;
     }
-    int usual = known.getParallelism() - more;
-    int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(usual, MOST_CARRIERS));
-    more = Math.max(0, Math.min(wanted, most - usual));
-    known.setParallelism(usual + more);
+    return known;
+  }
+
+  private void have(int usual, int wanted) {
+    if (wanted != more) {
+      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(usual, MOST_CARRIERS));
+      more = Math.max(0, Math.min(wanted, most - usual));
+      scheduler().setParallelism(usual + more);
+    }
   }
 }
