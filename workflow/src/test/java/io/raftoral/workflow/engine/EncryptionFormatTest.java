@@ -8,7 +8,10 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** Members of older releases would fail runs whose values are encrypted. */
@@ -20,6 +23,33 @@ class EncryptionFormatTest {
         context.replicated("name", String.class, "").set(name);
         return context.receive("go", String.class);
       });
+
+  @Test
+  void theOutcomeOfAnEffectThatIsLeftBehindIsEncryptedToo() {
+    AtomicReference<TestCluster> cluster = new AtomicReference<>();
+    WorkflowType<String, String> deaf =
+        WorkflowType.of("w", 1, String.class, String.class, (context, name) ->
+            context
+                .sideEffect("deaf", String.class, _ -> {
+                  while (true) {
+                    cluster.get().runtime.park();
+                  }
+                })
+                .withRecordedInput(name)
+                .withTimeout(Duration.ofSeconds(1))
+                .call());
+    TestCluster three = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), deaf);
+    cluster.set(three);
+    three.elect(1);
+    three.settle();
+    three.announceAll();
+    three.submit("w", "a", "\"Ada Lovelace\"");
+    three.advance(1_500);
+    assertThat(three.engine(1).status().leftEffects()).isEqualTo(1);
+    assertThat(Objects.requireNonNull(three.engine(2).views().history("a", "")).entries().getFirst().toString())
+        .contains("deaf", "encrypted(k1:")
+        .doesNotContain("Ada Lovelace");
+  }
 
   @Test
   void nothingBeginsInTheClearAndRunsAreEncryptedOnceAllMembersKnowHow() {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.run;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Outcome;
@@ -378,14 +379,22 @@ final class EffectSlot {
       if (effect.beside == null) {
         // The branch's thread does not come back: another one takes its place, and finds the outcome in the journal.
         if (effect.timedOut && effect.late != null) {
-          branch.journal().add(effect.late.get().encode());
-          branch.journal().flush();
+          record(effect.late.get());
         }
         host.discardAndRebuild("an effect does not end");
       } else {
         effect.over = true;
         branch.wakeUp();
       }
+    }
+  }
+
+  private void record(Outcome late) {
+    try {
+      branch.journal().add(services.sealed(late).encode());
+      branch.journal().flush();
+    } catch (PayloadException withoutKey) {
+      LOG.warn("{}; {} goes on as after a failover", withoutKey.getMessage(), host.info().workflowId());
     }
   }
 
