@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param keptFor how long, at least, a side effect's place is kept from when it has begun, unless its body returns: for when it is
  *     interrupted, or its process dies or is cut off, and the service that it has called may still be at it. From {@value
  *     #MIN_KEPT_SECONDS} s to a day
- * @param longSleep a run that sleeps for at least so long, or until somebody sends it something, gives its place back when it falls asleep,
- *     and goes on without one; zero if runs keep their places
+ * @param longSleep a run that sleeps for at least so long, or until it is sent something or a child ends, gives its place back when it falls
+ *     asleep, and goes on without one; zero if runs keep their places
  */
 public record QueueLimits(int running, int runningPerKey, int rate, Duration period, int burst, long waiting, Duration keptFor, Duration longSleep) {
   /** How many runs wait at most in a queue of which nothing else is said. */
@@ -71,7 +71,7 @@ public record QueueLimits(int running, int runningPerKey, int rate, Duration per
     return new QueueLimits(changed, runningPerKey, rate, period, burst, waiting, keptFor, longSleep);
   }
 
-  /** The same with another {@code runningPerKey}: with 1, the runs of a key follow one another in the order of their starts. */
+  /** The same with another {@code runningPerKey}: with 1, runs of a key follow one another, those of one priority in their order. */
   public QueueLimits withRunningPerKey(int changed) {
     return new QueueLimits(running, changed, rate, period, burst, waiting, keptFor, longSleep);
   }

@@ -44,6 +44,9 @@ class QueuesTest extends Scenarios {
             type(
                 (context, input) -> {
                   context.sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId())).call();
+                  if (input.equals("limited")) {
+                    return context.sideEffect("call", String.class, _ -> input).withLimit(QueueEntry.in("bank")).call();
+                  }
                   if (input.equals("wait")) {
                     return context.receive("go", String.class);
                   }
@@ -222,6 +225,36 @@ class QueuesTest extends Scenarios {
       assertThat(begun).as("%s", trouble).containsExactlyElementsOf(names("w", 1, 40));
       alike(three);
     }
+  }
+
+  /** A queue at one rate is used up, and then gets another one. Returns how many begin within so long after that. */
+  private int begunAfterAChange(QueueLimits before, QueueLimits after, long ms) {
+    TestCluster three = cluster(before);
+    startAll(three, names("w", 1, 40));
+    int first = begun.size();
+    put(three, after);
+    three.advance(ms);
+    alike(three);
+    return begun.size() - first;
+  }
+
+  private static QueueLimits rate(int runs, Duration period, int burst) {
+    return QueueLimits.NONE.withRate(runs, period).withBurst(burst);
+  }
+
+  @Test
+  void aChangedRateHoldsAtOnceAndBringsNoNewBurst() {
+    Duration second = Duration.ofSeconds(1);
+    Duration hour = Duration.ofHours(1);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(10, second, 2), 1_050)).as("raised").isEqualTo(10);
+    assertThat(begunAfterAChange(rate(5, hour, 2), rate(5, second, 2), 1_050)).as("by its period").isEqualTo(5);
+    assertThat(begunAfterAChange(rate(1, hour, 2), QueueLimits.NONE, 0)).as("gone").isEqualTo(38);
+    assertThat(begunAfterAChange(rate(100, second, 10), rate(1, second, 2), 2_500)).as("lowered").isEqualTo(2);
+    assertThat(begunAfterAChange(rate(1, second, 20), rate(1, second, 1), 2_500)).as("a smaller burst").isEqualTo(2);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 5), 1_000)).as("a larger burst").isEqualTo(3);
+    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 2).withRunning(9), 1_000)).as("another limit").isZero();
+    QueueLimits most = rate(QueueLimits.MAX_RATE, Duration.ofDays(1), 3);
+    assertThat(begunAfterAChange(rate(1, Duration.ofDays(1), 3), most, 900)).as("the largest numbers").isEqualTo(10);
   }
 
   @Test
@@ -429,6 +462,26 @@ class QueuesTest extends Scenarios {
       assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
       assertThat(status(three, "w3")).isEqualTo(RunStatus.COMPLETED);
       assertThat(queue(three)).extracting(QueueDescription::waiting, QueueDescription::running, QueueDescription::begun).containsExactly(0L, 0L, 3L);
+      alike(three);
+    }
+  }
+
+  @Test
+  void aRunWhoseEffectWaitsForAPlaceKeepsItsOwnThoughItSleeps() {
+    for (Trouble trouble : Trouble.values()) {
+      TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));
+      done(three, new Request.PutQueue("bank", QueueLimits.atMost(1), false, "bank"));
+      done(three, new Request.ChangeQueue("bank", Kind.PAUSE, "pause"));
+      done(three, start("w1", QueueEntry.in(Q).withKey("k"), "limited", Request.Start.NO_TIMEOUT));
+      start(three, "w2", QueueEntry.in(Q).withKey("k"));
+      three.advance(60_000);
+      make(trouble, three);
+      three.advance(60_000);
+      assertThat(begun).as("%s", trouble).containsExactly("w1");
+
+      done(three, new Request.ChangeQueue("bank", Kind.RESUME, "resume"));
+      three.advance(120_000);
+      assertThat(status(three, "w2")).as("%s", trouble).isEqualTo(RunStatus.COMPLETED);
       alike(three);
     }
   }

@@ -417,7 +417,10 @@ public final class Applier {
         && r.revision() == run.revision()
         && queues.places().sleeps(run.info, r.holder(), r.places())) {
       writer.rest(run, r.wakeMs(), r.activities());
-      queues.rests(run.info, r.wakeMs());
+      // An effect's turn may come at any moment.
+      if (r.places().isEmpty()) {
+        queues.rests(run.info, r.wakeMs());
+      }
     }
   }
 

@@ -170,9 +170,13 @@ final class LiveQueue {
     declared = wanted;
   }
 
-  void limits(QueueLimits changed) {
-    // The same moment, in other parts of a millisecond.
-    steady = limits.rate() == 0 ? 0 : Math.ceilDiv(steady, (long) limits.rate()) * changed.rate();
+  /** As much of the burst is used up as was before, and comes back at the new rate. */
+  void limits(QueueLimits changed, long nowMs) {
+    long before = limits.period().toMillis();
+    long after = changed.period().toMillis();
+    long ahead = limits.rate() == 0 ? 0 : Math.max(0, steady - nowMs * limits.rate());
+    long used = ahead / before * after + Math.ceilDiv(ahead % before * after, before);
+    steady = changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
     limits = changed;
   }
 

@@ -138,7 +138,7 @@ final class QueueState {
         // A process hears of that when it asks.
         lend(present, Lending.NOT);
       }
-      present.limits(wanted.limits());
+      present.limits(wanted.limits(), writer.clockMs());
       if (keys) {
         lines.unblock(present);
       }
