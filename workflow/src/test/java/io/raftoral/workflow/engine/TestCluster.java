@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
@@ -71,7 +72,7 @@ final class TestCluster {
     final int id;
     final TestGroup group;
     final MemoryDisk disk = new MemoryDisk();
-    MemoryStateStore store = new MemoryStateStore(disk);
+    TableStateStore store = new MemoryStateStore(disk);
     List<WorkflowType<?, ?>> registered = types;
     int format = Format.NEWEST;
     Set<String> labels = Set.of();

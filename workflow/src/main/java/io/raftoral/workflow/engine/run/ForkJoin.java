@@ -7,11 +7,13 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.RunHead;
+import io.raftoral.workflow.engine.state.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,10 +201,12 @@ final class ForkJoin {
       Branch parent, long emptyBase, List<? extends Callable<? extends T>> codes, List<Task<T>> tasks, Turns turns) {
     long position = parent.journal().position();
     InheritedVariables inherited = parent.scope().inherited();
+    List<BranchPath> paths = IntStream.range(0, codes.size()).mapToObj(i -> parent.path().child(position, i)).toList();
+    List<BranchHead> heads = incarnation.expect(paths);
     try (ShortLock _ = host.hold()) {
       for (int i = 0; i < codes.size(); i++) {
-        BranchPath path = parent.path().child(position, i);
-        Task<T> task = new Task<>(incarnation.fork(path, parent, emptyBase));
+        BranchPath path = paths.get(i);
+        Task<T> task = new Task<>(incarnation.fork(path, heads.get(i), parent, emptyBase));
         Callable<? extends T> code = codes.get(i);
         int index = i;
         tasks.add(task);

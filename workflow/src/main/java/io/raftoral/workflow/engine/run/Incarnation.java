@@ -7,16 +7,19 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Outcome.Author;
+import io.raftoral.workflow.engine.state.RunHead.BranchHead;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -68,6 +71,9 @@ final class Incarnation {
 
   /** Branches that wait for children, by the children's ids; some may have stopped waiting. */
   private Map<String, Set<Branch>> waitingForChild = Map.of();
+
+  /** Branches that are about to be forked, and what brings a head up to date that was read since they are expected. */
+  private Map<BranchPath, UnaryOperator<BranchHead>> coming = Map.of();
 
   /** Positions that all branches together have passed. */
   private final AtomicLong passed = new AtomicLong();
@@ -190,6 +196,21 @@ final class Incarnation {
             });
   }
 
+  /**
+   * Reads where branches stand that are about to be {@linkplain #fork forked}. Without the run's lock: a thread that reads may have to
+   * wait for the store and then for a carrier, and the apply thread would wait with it.
+   */
+  List<BranchHead> expect(List<BranchPath> paths) {
+    try (ShortLock _ = host.hold()) {
+      checkAlive();
+      if (coming.isEmpty()) {
+        coming = new HashMap<>();
+      }
+      paths.forEach(path -> coming.put(path, UnaryOperator.identity()));
+    }
+    return paths.stream().map(path -> services.reader().branch(host.info(), path)).toList();
+  }
+
   /** A proposal was refused; called on the driver's thread. */
   void refused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
@@ -218,24 +239,36 @@ final class Incarnation {
 
   /** Starts the main branch. */
   void start() {
-    main = begin(BranchPath.MAIN, null, 0);
+    main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
     main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
   }
 
-  /** Begins a branch. */
-  Branch fork(BranchPath path, Branch parent, long emptyBase) {
+  /** Begins a branch that is {@linkplain #expect expected}. */
+  Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
     checkAlive();
     if (forked == null) {
       forked = new TreeMap<>();
       forked.put(parent.path(), parent);
     }
-    Branch branch = begin(path, parent, emptyBase);
+    BranchHead head = Objects.requireNonNull(coming.remove(path)).apply(read);
+    Branch branch = new Branch(this, host, services, path, head, parent, emptyBase);
     forked.put(path, branch);
     return branch;
   }
 
-  private Branch begin(BranchPath path, @Nullable Branch parent, long emptyBase) {
-    return new Branch(this, host, services, path, host.head(path), parent, emptyBase);
+  /** Outcomes were applied to a branch that has not begun here, or is forgotten. */
+  void advancedUnseen(BranchPath path, BranchHead head) {
+    if (coming.containsKey(path)) {
+      coming.put(path, read -> read.next() > head.next() ? read : head);
+    }
+  }
+
+  /** Likewise an intent. */
+  void intentHeldUnseen(BranchPath path, Author by, long position) {
+    UnaryOperator<BranchHead> before = coming.get(path);
+    if (before != null) {
+      coming.put(path, read -> before.apply(read).withIntent(by, position));
+    }
   }
 
   /** Branches that are over and joined need not be kept. */
@@ -326,6 +359,10 @@ final class Incarnation {
   /** The state was replaced by a snapshot. */
   void restored() {
     branches().forEach(branch -> branch.journal().replaced(host.head(branch.path())));
+    for (BranchPath path : List.copyOf(coming.keySet())) {
+      BranchHead head = host.head(path);
+      coming.put(path, _ -> head);
+    }
     wakeUp();
   }
 

@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.CommandCodec;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,7 @@ public final class Proposer {
   /** Written by the apply thread. */
   private volatile long ledTerm = PASSIVE;
 
-  private volatile boolean overloaded;
-  private volatile long overloadedUntilNanos;
+  private final AtomicLong overloadedUntilNanos;
 
   /** That of {@code group}. */
   public Proposer(Group group, Ownership ownership, EngineRuntime runtime, LatencyRecorder latencies) {
@@ -49,6 +49,7 @@ public final class Proposer {
     this.ownership = ownership;
     this.runtime = runtime;
     this.latencies = latencies;
+    overloadedUntilNanos = new AtomicLong(runtime.nanoTime());
   }
 
   /** The command whose time is taken. */
@@ -183,16 +184,13 @@ public final class Proposer {
   // --------------------------------------------------------------------------- whether there is too much to do
 
   /** Running work was refused because the leader has too much to do, and is sent again in {@code backoffMs} milliseconds. */
-  synchronized void overloaded(long backoffMs) {
+  void overloaded(long backoffMs) {
     long until = runtime.nanoTime() + (backoffMs + GRACE_MS) * NANOS_PER_MS;
-    if (!overloaded || until - overloadedUntilNanos > 0) {
-      overloadedUntilNanos = until;
-      overloaded = true;
-    }
+    overloadedUntilNanos.updateAndGet(before -> until - before > 0 ? until : before);
   }
 
   /** Whether work that was refused still waits to be sent again. Until then no new runs begin: what has begun goes first. */
   public boolean isOverloaded() {
-    return overloaded && overloadedUntilNanos - runtime.nanoTime() > 0;
+    return overloadedUntilNanos.get() - runtime.nanoTime() > 0;
   }
 }

@@ -34,12 +34,14 @@ final class ReportedProgress implements EffectProgress {
 
   // Guarded by the lock.
   private byte @Nullable [] latest;
-  private boolean sending;
   private boolean over;
   private long reportedNanos;
 
   /** Whether a report could not be kept, which is said once. */
   private boolean lost;
+
+  /** Whether a report has yet to be proposed. Written under the lock. */
+  private volatile boolean sending;
 
   /** Read without the lock, by those who hold the run's: whoever has this one may wait for that. */
   private volatile boolean silent;
@@ -99,12 +101,15 @@ final class ReportedProgress implements EffectProgress {
   }
 
   private void send() {
+    if (!sending) {
+      return;
+    }
+    // Before it is asked whether the effect was left: after that it may be another attempt's. And before the lock is taken, for which
+    // timers wait: this waits for the run's.
+    long position = branch.journal().next();
     try (ShortLock _ = lock.hold()) {
       byte[] json = latest;
-      // Looked at before it is asked whether the effect was left: after that it may be another attempt's.
-      long position = sending && json != null ? branch.journal().next() : 0;
       if (sending && json != null && !left) {
-        sending = false;
         // If it is lost, another attempt begins where an earlier report was.
         context.services().propose(new Command.Progress(
                         context.services().clock().nowMs(),
@@ -115,6 +120,7 @@ final class ReportedProgress implements EffectProgress {
                         position,
                         first,
                         json));
+        sending = false;
       }
     }
   }
@@ -186,8 +192,8 @@ final class ReportedProgress implements EffectProgress {
   /** The effect is over. What it has reported goes before its outcome. */
   void end() {
     try (ShortLock _ = lock.hold()) {
-      send();
       over = true;
     }
+    send();
   }
 }

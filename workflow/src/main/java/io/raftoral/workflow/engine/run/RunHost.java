@@ -202,14 +202,15 @@ final class RunHost {
   }
 
   /**
-   * On whose behalf this process acts for the run from now on, if it does.
+   * Looks on whose behalf this process acts for the run, if it does. Any thread.
    *
-   * @param epoch {@link Ownership#PASSIVE} if another one acts
    * @param later whether a run that only waits may hear of it later
    * @return false if it has to hear of it later
    */
-  boolean acts(long epoch, boolean later) {
+  boolean acts(boolean later) {
     try (ShortLock _ = lock.hold()) {
+      // Under the lock: whoever comes last has read the newest.
+      long epoch = services.ownership().epoch(info.ownerSlot());
       lookForOwner();
       if (activeEpoch == epoch) {
         return true;
@@ -252,6 +253,8 @@ final class RunHost {
       Branch branch = branch(path);
       if (branch != null) {
         branch.journal().head(newHead);
+      } else if (current != null) {
+        current.advancedUnseen(path, newHead);
       }
       long first = entries.getFirst().position();
       if (current != null && current.isBy(by) || leaving != null && leaving.isBy(by)) {
@@ -290,6 +293,8 @@ final class RunHost {
       Branch branch = branch(path);
       if (branch != null) {
         branch.journal().head(branch.journal().head().withIntent(by, position));
+      } else if (current != null) {
+        current.intentHeldUnseen(path, by, position);
       }
       if (current == null || !current.isBy(by)) {
         leavingApplied(by, path, position);

@@ -20,12 +20,12 @@ import io.raftoral.workflow.engine.state.StateReader;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.lang.reflect.Type;
-import java.util.ArrayDeque;
 import java.util.BitSet;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,11 +54,8 @@ public final class Runs {
   /** Some of them by the last bits of their numbers: each step of a run looks for its replica twice. The apply thread's own. */
   private final @Nullable RunHost[] recent = new RunHost[RECENT];
 
-  /**
-   * Runs that wait and have not heard yet that this node is active. Guarded by itself, together with their being told; the
-   * apply thread waits for that when it changes roles.
-   */
-  private final Deque<Long> unaware = new ArrayDeque<>();
+  /** Runs that wait and have not heard yet that this node is active. Any thread. */
+  private final Queue<Long> unaware = new ConcurrentLinkedQueue<>();
 
   private final SleepingRuns sleeping;
   private final Watchdog watchdog;
@@ -272,16 +269,14 @@ public final class Runs {
 
   /** Other processes act for some runs from now on: those for which this one does may go on where their journals end. */
   public void ownershipChanged() {
-    synchronized (unaware) {
-      unaware.clear();
-      hosts.forEach(
-          (run, host) -> {
-            if (!host.acts(services.ownership().epoch(host.info().ownerSlot()), true)) {
-              unaware.add(run);
-            }
-          });
-      activateMore();
-    }
+    unaware.clear();
+    hosts.forEach(
+        (run, host) -> {
+          if (!host.acts(true)) {
+            unaware.add(run);
+          }
+        });
+    activateMore();
     services.places().ownershipChanged();
     services.lease().ownershipChanged();
     // Effects that were held back begin again only where this process still acts.
@@ -304,15 +299,17 @@ public final class Runs {
   }
 
   private void activateSlice() {
-    synchronized (unaware) {
-      for (int told = 0; told < ACTIVATED_AT_ONCE && !unaware.isEmpty(); told++) {
-        RunHost host = hosts.get(unaware.remove());
-        if (host != null) {
-          host.acts(services.ownership().epoch(host.info().ownerSlot()), false);
-        }
+    for (int told = 0; told < ACTIVATED_AT_ONCE; told++) {
+      Long run = unaware.poll();
+      if (run == null) {
+        return;
       }
-      activateMore();
+      RunHost host = hosts.get(run);
+      if (host != null) {
+        host.acts(false);
+      }
     }
+    activateMore();
   }
 
   /** This node does not lead any more. */
@@ -353,9 +350,7 @@ public final class Runs {
    */
   public void stop(boolean abandon) {
     services.proposer().active(Proposer.PASSIVE);
-    synchronized (unaware) {
-      unaware.clear();
-    }
+    unaware.clear();
     watchdog.stop();
     rehearsals.stop(abandon);
     services.places().stop();

@@ -1,0 +1,89 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.storage.table.TableStateStore;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.WorkflowContext;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A workflow's thread may be held up for long at any read of the store. Its node applies entries meanwhile. */
+@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class SlowReadsTest extends Scenarios {
+  private final List<String> calls = new ArrayList<>();
+  private int reads;
+  private boolean held;
+
+  private String effect(WorkflowContext context, String name) {
+    return context.sideEffect(name, String.class, _ -> calls.add(name) ? name : "").call();
+  }
+
+  private String once(WorkflowContext context) {
+    try {
+      return context
+          .sideEffect(
+              "once",
+              String.class,
+              _ -> {
+                calls.add("once");
+                while (!Thread.currentThread().isInterrupted()) {
+                  cluster.get().runtime.block();
+                }
+                return "once";
+              })
+          .withDelivery(Delivery.AT_MOST_ONCE)
+          .call();
+    } catch (OutcomeUnknownException unknown) {
+      return "unknown";
+    }
+  }
+
+  /** The thread that makes this read of the third node's store is held up with what it has read. */
+  private void holdUp(TestCluster three, int read) {
+    Thread applying = Thread.currentThread();
+    three.crash(3);
+    three.node(3).store =
+        new TableStateStore(three.node(3).disk.attach(), "slow store") {
+          @Override
+          public byte @Nullable [] get(byte[] key) {
+            byte[] value = super.get(key);
+            if (!Thread.currentThread().equals(applying) && ++reads == read) {
+              held = true;
+              while (held) {
+                three.runtime.park();
+              }
+            }
+            return value;
+          }
+        };
+    three.restart(3);
+    three.settle();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void branchesThatAreBeingForkedLearnWhatWasAppliedMeanwhile(int read) {
+    TestCluster three =
+        three(type((context, _) -> String.join(" ", context.all(List.of(() -> once(context), () -> effect(context, "a") + effect(context, "b"))))));
+    holdUp(three, read);
+    three.submit("w", "w", "\"in\"");
+    three.advance(100);
+    assertThat(held).isTrue();
+    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+
+    held = false;
+    three.runtime.wakeAll();
+    three.settle();
+    three.crash(1);
+    three.elect(3);
+    three.advance(1_000);
+    assertThat(String.valueOf(three.describe(3, "w").result())).contains("unknown ab");
+    assertThat(calls).containsExactlyInAnyOrder("once", "a", "b");
+  }
+}
