@@ -1,12 +1,11 @@
 package io.raftoral.proto.log;
 
+import io.raftoral.proto.Workers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +34,11 @@ public final class QueuedLog extends LegacyAbstractLogger {
   private static final long LAST_LINES_MS = 1_000;
 
   private static final int FULL_PAUSE_MS = 10;
-  private static final int IDLE_SECONDS = 5;
   private static final Object[] NOTHING = {};
   private static final AtomicLong DROPPED = new AtomicLong();
-  private static final ThreadPoolExecutor WRITER = writer();
+  private static final Workers WRITER =
+      Workers.occasional(
+          MAX_WAITING, Thread.ofPlatform().name("raftoral-diagnostics").daemon(true).inheritInheritableThreadLocals(false).factory());
 
   /** When the line was begun that is being written; 0 if none is. */
   private static volatile long writingSinceNs;
@@ -55,19 +55,6 @@ public final class QueuedLog extends LegacyAbstractLogger {
   QueuedLog(Logger target) {
     this.target = target;
     name = target.getName();
-  }
-
-  private static ThreadPoolExecutor writer() {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_WAITING),
-            Thread.ofPlatform().name("raftoral-diagnostics").daemon(true).inheritInheritableThreadLocals(false).factory());
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
   }
 
   /** The logger that is called like {@code owner}. */

@@ -8,10 +8,12 @@ import io.raftoral.workflow.engine.run.LatencyRecorder;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -88,12 +90,22 @@ final class Timers implements LatencyRecorder {
         .register(registry);
   }
 
+  /** As {@code computeIfAbsent}, which locks also for some keys that are there: effects share these maps with the node's threads. */
+  private static <K, V> V of(Map<K, V> map, K key, Function<K, V> make) {
+    V known = map.get(key);
+    if (known != null) {
+      return known;
+    }
+    V made = make.apply(key);
+    return Objects.requireNonNullElse(map.putIfAbsent(key, made), made);
+  }
+
   @Override
   public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
     String type = types.of(workflowType);
-    String known = effects.computeIfAbsent(type, _ -> new TagValues(MAX_EFFECTS)).of(effect);
-    timers
-        .computeIfAbsent(
+    String known = of(effects, type, _ -> new TagValues(MAX_EFFECTS)).of(effect);
+    of(
+            timers,
             new Key("effect", type, known, name(end)),
             key ->
                 timer(
@@ -104,8 +116,8 @@ final class Timers implements LatencyRecorder {
 
   @Override
   public void runEnded(String workflowType, RunStatus status, long millis) {
-    timers
-        .computeIfAbsent(
+    of(
+            timers,
             new Key("run", types.of(workflowType), name(status), ""),
             key ->
                 timer(
@@ -116,8 +128,8 @@ final class Timers implements LatencyRecorder {
 
   @Override
   public void requestEnded(String operation, String outcome, long nanos) {
-    timers
-        .computeIfAbsent(
+    of(
+            timers,
             new Key("request", operation, outcome, ""),
             key ->
                 timer(
@@ -165,7 +177,7 @@ final class Timers implements LatencyRecorder {
 
     /** The value itself, or {@link #OTHER}. */
     String of(String value) {
-      return known.contains(value) || admit(value) ? value : OTHER;
+      return known.contains(value) || known.size() < max && admit(value) ? value : OTHER;
     }
 
     private synchronized boolean admit(String value) {

@@ -1,11 +1,10 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.proto.Workers;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunProblem;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,26 +21,17 @@ final class ListenerThread implements NodeListener, AutoCloseable {
   /** How long a node that stops waits for its listener. */
   private static final long LAST_EVENTS_MS = 1_000;
 
-  private static final int IDLE_SECONDS = 5;
   private static final Logger log = QueuedLog.of(ListenerThread.class);
 
   private final NodeListener listener;
-  private final ThreadPoolExecutor thread;
+  private final Workers thread;
 
   /** The thread that is in the listener now. */
   private volatile @Nullable Thread calling;
 
   ListenerThread(String node, NodeListener listener) {
     this.listener = listener;
-    thread =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_WAITING),
-            Thread.ofPlatform().daemon().name(node + "-listener").factory());
-    thread.allowCoreThreadTimeOut(true);
+    thread = Workers.occasional(MAX_WAITING, Thread.ofPlatform().daemon().name(node + "-listener").factory());
   }
 
   @Override

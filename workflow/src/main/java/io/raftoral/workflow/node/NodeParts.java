@@ -288,8 +288,11 @@ final class NodeParts {
   private RequestChannel channel(long node) {
     try {
       RequestChannel channel = transport.requestChannel(node);
-      return watched.compute(
-          node, (id, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
+      // Mostly without the map's locks, which workflows' threads would share with the timer that asks for permits.
+      WatchedChannel known = watched.get(node);
+      return known != null && known.watches(channel)
+          ? known
+          : watched.compute(node, (_, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
     } catch (TransportException gone) {
       // It was removed, or this node was, while a request was on its way.
       return new RequestChannel() {

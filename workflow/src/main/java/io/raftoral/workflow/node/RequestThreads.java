@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.proto.Workers;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.base.Futures;
@@ -10,10 +11,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,10 @@ final class RequestThreads implements AutoCloseable {
       new Answer.Refused(Refusal.OVERLOADED, "too many requests wait on this node: try again a little later");
 
   private final ScheduledThreadPoolExecutor timer;
-  private final ThreadPoolExecutor workers;
+  private final Workers workers;
+
+  /** Takes the timer's lock in the place of virtual threads. Bounded as requests are: each has a few timers at a time. */
+  private final Workers setter;
 
   /**
    * Threads of a node.
@@ -47,14 +49,8 @@ final class RequestThreads implements AutoCloseable {
     timer = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(name + "-request-timer").factory());
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    workers =
-        new ThreadPoolExecutor(
-            WORKERS,
-            WORKERS,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(maxWaiting),
-            Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
+    workers = new Workers(WORKERS, maxWaiting, Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
+    setter = Workers.occasional(Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
   }
 
   /** For what may block on the disk. Rejects more than the bound. */
@@ -92,34 +88,47 @@ final class RequestThreads implements AutoCloseable {
 
   /** Runs a short task that does not block, later; not at all if the node stops before. */
   void later(long delayMs, Runnable task) {
-    try {
-      var _ = timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      // The node stops, and has answered everything that was pending.
-      return;
-    }
+    later(delayMs, new CompletableFuture<>(), task);
   }
 
   /** The same, unless {@code answer} is complete by then. */
   void later(long delayMs, CompletableFuture<?> answer, Runnable task) {
-    try {
-      Future<?> waiting = timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
-      Futures.whenEnded(answer, () -> waiting.cancel(false));
-    } catch (RejectedExecutionException e) {
-      // The node stops, and has answered everything that was pending.
-      return;
-    }
+    // A node that stops has answered everything that was pending.
+    set(delayMs, answer, task, () -> {});
   }
 
   /** Completes {@code answer} with what {@code fallback} returns, if it has not been completed by then. */
   void atDeadline(Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
+    set(
+        deadline.leftMs(),
+        answer,
+        () -> answer.complete(fallback.get()),
+        () -> answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped")));
+  }
+
+  private void set(long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
+    onPlatformThread(
+        () -> {
+          try {
+            Future<?> waiting = timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+            Futures.whenEnded(answer, () -> onPlatformThread(() -> waiting.cancel(false)));
+          } catch (RejectedExecutionException e) {
+            stopped.run();
+          }
+        });
+  }
+
+  /** The apply thread and the network's take the timer's lock. They must not stand behind a thread that waits for a carrier. */
+  private void onPlatformThread(Runnable action) {
     try {
-      Future<?> timeout =
-          timer.schedule(() -> answer.complete(fallback.get()), deadline.leftMs(), TimeUnit.MILLISECONDS);
-      Futures.whenEnded(answer, () -> timeout.cancel(false));
+      if (Thread.currentThread().isVirtual()) {
+        setter.execute(action);
+        return;
+      }
     } catch (RejectedExecutionException e) {
-      answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped"));
+      log.debug("A timer is set or called off while the node stops");
     }
+    action.run();
   }
 
   /** What a client is told of {@code failure}. */
@@ -144,5 +153,6 @@ final class RequestThreads implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     workers.shutdown();
+    setter.shutdown();
   }
 }

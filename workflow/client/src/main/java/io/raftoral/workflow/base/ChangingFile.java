@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 public final class ChangingFile<T> implements Callable<T> {
   private final Path file;
   private final Reader<T> reader;
-  private @Nullable T content;
-  private Object stamp = "";
+  private volatile @Nullable Read<T> last;
+
+  private record Read<T>(String stamp, T content) {}
 
   /** Reads a file. */
   @FunctionalInterface
@@ -26,14 +27,14 @@ public final class ChangingFile<T> implements Callable<T> {
   }
 
   @Override
-  public synchronized T call() throws Exception {
-    Object now = Files.getLastModifiedTime(file) + " " + Files.size(file);
-    T known = content;
-    if (known == null || !now.equals(stamp)) {
-      known = reader.read(file);
-      content = known;
-      stamp = now;
+  public T call() throws Exception {
+    // Without a lock: threads of workflows and those that serve requests ask for every value.
+    String now = Files.getLastModifiedTime(file) + " " + Files.size(file);
+    Read<T> known = last;
+    if (known == null || !now.equals(known.stamp)) {
+      known = new Read<>(now, reader.read(file));
+      last = known;
     }
-    return known;
+    return known.content;
   }
 }
