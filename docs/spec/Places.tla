@@ -168,14 +168,16 @@ Apply ==
                /\ lent' = (IF On("loans") THEN {} ELSE lent \ dropped)
                /\ UNCHANGED <<heard, allowed>>
   /\ UNCHANGED <<state, began, dead, calls, leaps>>
-Restore ==          \* a snapshot tells the process of its places, but not when it was heard
+Restore ==          \* a snapshot tells the process of its places, and when it was heard
   /\ Snapshots /\ events # <<>> /\ events' = <<>>
   /\ LET dropped == IF On("restored") THEN Unbegun \ (waiting \cup has) ELSE {}
      IN /\ place' = [i \in Number |-> IF i \in dropped THEN "done"
                                       ELSE IF i \in has /\ place[i] = "asked" THEN "given" ELSE place[i]]
         /\ Back(dropped \cup {i \in waiting \cup has : place[i] = "done"})
         /\ lent' = (IF On("restoredLoans") THEN {} ELSE lent \ dropped)
-  /\ UNCHANGED <<state, began, heard, allowed, dead, calls, leaps>>
+  /\ IF Known /\ On("restoredSilence") THEN heard' = (IF seen < Stale THEN seen ELSE Stale) /\ allowed' = Silence
+     ELSE UNCHANGED <<heard, allowed>>
+  /\ UNCHANGED <<state, began, dead, calls, leaps>>
 (* It dies in a body. To die at any other moment is to take no more steps.    *)
 Die ==
   /\ \E i \in has : place[i] = "runs"

@@ -25,10 +25,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Side effects that wait for their turn: the bank never sees more at a time than may be, whatever happens to nodes. */
@@ -249,6 +251,48 @@ class EffectLimitsTest extends Scenarios {
     answer(three, "w1");
     three.advance(1_000);
     assertThat(calls).hasSize(2);
+  }
+
+  @Test
+  void aProcessThatLearnsOfItsPlaceFromASnapshotLearnsHowSoonItWouldLoseIt() {
+    TestCluster three =
+        announced(
+            true,
+            type(
+                (context, _) -> {
+                  context.sideEffect("before", String.class, EffectContext::node).withLimit("patient").call();
+                  context.receive("go", String.class);
+                  return context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                }));
+    var _ = three.engine(1).requests().execute(new Request.PutQueue("patient", QueueLimits.NONE.withKeptFor(Duration.ofHours(1)), false, "p"));
+    putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
+    start(three, 9);
+    three.advance(8_000);
+    String id = ownedBy(three, 3);
+    var _ = three.engine(3).requests().execute(new Request.Signal(id, "s", "go", json("\"x\""), false));
+    while (bank(three).running() == 0) {
+      three.deliver(3);
+      three.runtime.runUntilIdle();
+      three.runLater();
+      three.commit();
+      three.deliver(1);
+    }
+    three.sendSnapshot(1, 3);
+    three.advance(1_000);
+    assertThat(open).hasSize(1);
+
+    var _ = three.engine(1).requests().execute(new Request.Signal(ownedBy(three, 1), "s", "go", json("\"x\""), false));
+    three.advance(30_000);
+    assertThat(bank(three).waiting()).isEqualTo(1);
+    assertThat(most).isEqualTo(1);
+  }
+
+  private static String ownedBy(TestCluster three, int node) {
+    return IntStream.rangeClosed(1, 9)
+        .mapToObj(run -> "w" + run)
+        .filter(id -> Objects.requireNonNull(three.engine(1).views().history(id, "")).entries().getFirst().value().contains("n" + node))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test

@@ -683,6 +683,8 @@ public final class Places implements Lingering.Sender {
    * from a backup another one may have had its number, whose places nobody else gives back.
    */
   void restored() {
+    // First: how soon it loses its places may have changed with those that it has got.
+    reader.placeHolders((holder, seenMs, keptMs) -> applied(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs)));
     List<Asked> given = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
       lent.endAll();
