@@ -2,10 +2,12 @@ package io.raftoral.compatibility;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 
 /** Runs one small workflow after the other, and remembers each that did not end as it should. */
 final class Load implements AutoCloseable {
@@ -34,6 +36,12 @@ final class Load implements AutoCloseable {
   /** How many have ended well. */
   int done() {
     return done.get();
+  }
+
+  /** Waits until so many more have ended well. */
+  void awaitMore(int count) {
+    int enough = done() + count;
+    Awaitility.await("the load to go on").atMost(Duration.ofMinutes(1)).until(() -> done() >= enough);
   }
 
   private void run() {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -52,7 +53,7 @@ final class MixedCluster implements AutoCloseable {
     client = RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
     String old = Jvm.classPath(release);
     for (String name : NAMES) {
-      start(name, old);
+      start(name, old, Program.MAIN);
     }
     for (String name : NAMES) {
       process(name).awaitReady();
@@ -65,11 +66,16 @@ final class MixedCluster implements AutoCloseable {
 
   /** A node with the release's jars, which need not get ready. */
   NodeProcess startOld(String name) throws IOException {
-    return start(name, Jvm.classPath(release));
+    return start(name, Jvm.classPath(release), Program.MAIN);
   }
 
   void startToday(String name) throws IOException, InterruptedException {
-    start(name, Jvm.classPath()).awaitReady();
+    start(name, Jvm.classPath(), Program.MAIN).awaitReady();
+  }
+
+  /** A node with today's classes that asks for every node to act. */
+  void startWithOwners(String name) throws IOException, InterruptedException {
+    start(name, Jvm.classPath(), ShopWithOwners.class.getName()).awaitReady();
   }
 
   NodeProcess process(String name) {
@@ -108,6 +114,14 @@ final class MixedCluster implements AutoCloseable {
             () -> client.clusterStatus().nodes().stream().filter(NodeStatus::active).map(NodeStatus::node).toList(),
             active -> active.size() == 1)
         .getFirst();
+  }
+
+  /** Waits until each node says so of itself. */
+  void awaitEachNode(String what, Predicate<NodeStatus> condition) {
+    Awaitility.await(what)
+        .atMost(PATIENCE)
+        .ignoreExceptionsInstanceOf(RaftoralException.class)
+        .until(() -> client.clusterStatus().nodes(), nodes -> nodes.stream().allMatch(node -> node.reachable() && condition.test(node)));
   }
 
   /** Waits until all nodes have applied the same, and come to the same state. Nothing may be asked of them meanwhile. */
@@ -149,7 +163,7 @@ final class MixedCluster implements AutoCloseable {
     }
   }
 
-  private NodeProcess start(String name, String classPath) throws IOException {
+  private NodeProcess start(String name, String classPath, String main) throws IOException {
     String peers =
         addresses.entrySet().stream().map(node -> node.getKey() + "=" + node.getValue()).collect(Collectors.joining(","));
     NodeProcess process =
@@ -159,7 +173,7 @@ final class MixedCluster implements AutoCloseable {
             Jvm.command(
                 classPath,
                 Program.jar(release),
-                Program.MAIN,
+                main,
                 name,
                 Objects.requireNonNull(addresses.get(name)),
                 peers,

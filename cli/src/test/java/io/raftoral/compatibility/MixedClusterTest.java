@@ -29,6 +29,9 @@ class MixedClusterTest {
 
   private static final Release FIRST = new Release("0.1.0");
 
+  /** So many runs of the load, whose ids are spread over the nodes, end under each policy. */
+  private static final int RUNS_UNDER_A_POLICY = 10;
+
   @TempDir private Path directory;
 
   static List<Release> releases() {
@@ -40,7 +43,10 @@ class MixedClusterTest {
     return releases().stream().filter(release -> !release.equals(FIRST)).toList();
   }
 
-  /** Along the way an old leader has a new follower, and a new leader an old one. */
+  /**
+   * Along the way an old leader has a new follower, and a new leader an old one. The newest release's cluster then has owners switched on
+   * and off, with the runs that are still open.
+   */
   @ParameterizedTest
   @MethodSource("releases")
   void nodesAreUpgradedOneByOneWithOpenRunsAndUnderLoad(Release release) throws Exception {
@@ -70,14 +76,56 @@ class MixedClusterTest {
       cluster.startToday(last);
       openMore(program, cluster, load, "3 ");
 
-      for (String prefix : List.of("0 ", "1 ", "2 ", "3 ")) {
-        assertThat(Ends.statuses(program.finish(cluster.client(), prefix))).isEqualTo(Ends.statuses(release, prefix));
+      boolean newest = release.equals(releases().getLast());
+      if (newest) {
+        switchOwnersOn(cluster, load);
       }
+      assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ", "2 ");
+      if (newest) {
+        switchOwnersOff(cluster, load);
+      }
+      assertThatRunsEndAsInTheRelease(release, program, cluster, "1 ", "3 ");
       assertThat(load.end()).isEmpty();
       assertThat(load.done()).isPositive();
       cluster.awaitEqualStates();
       assertThat(Ends.statuses(cluster.serveOldClient("old "))).isEqualTo(Ends.statuses(release, "old "));
       assertThatTheOldReleaseStopsAndTodaysGoesOn(cluster);
+    }
+  }
+
+  private static void switchOwnersOn(MixedCluster cluster, Load load) throws Exception {
+    for (String name : MixedCluster.NAMES) {
+      awaitThatTheLeaderActsForAll(cluster);
+      cluster.process(name).terminate();
+      cluster.startWithOwners(name);
+    }
+    cluster.awaitEachNode("a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+    assertThatAllGoesOn(cluster, load);
+  }
+
+  /** One member that does not ask for owners is enough. */
+  private static void switchOwnersOff(MixedCluster cluster, Load load) throws Exception {
+    cluster.process("n1").terminate();
+    cluster.startToday("n1");
+    awaitThatTheLeaderActsForAll(cluster);
+    assertThatAllGoesOn(cluster, load);
+  }
+
+  private static void awaitThatTheLeaderActsForAll(MixedCluster cluster) {
+    cluster.leader();
+    cluster.awaitEachNode("all workflows with the leader", node -> node.share() == (node.role().equals("leader") ? 1 : 0));
+  }
+
+  private static void assertThatAllGoesOn(MixedCluster cluster, Load load) {
+    load.awaitMore(RUNS_UNDER_A_POLICY);
+    load.pausedWhile(cluster::awaitEqualStates);
+    cluster.assertNothingIsBlocked();
+  }
+
+  private static void assertThatRunsEndAsInTheRelease(Release release, Program program, MixedCluster cluster, String... prefixes)
+      throws Exception {
+    for (String prefix : prefixes) {
+      assertThat(Ends.statuses(program.finish(cluster.client(), prefix))).isEqualTo(Ends.statuses(release, prefix));
     }
   }
 

@@ -1,0 +1,24 @@
+package io.raftoral.compatibility;
+
+import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RaftoralNode;
+import java.nio.file.Path;
+
+/** The program of a release, with the one line that its authors add to have every node act. */
+final class ShopWithOwners {
+  private ShopWithOwners() {}
+
+  /** A node: {@code NAME LISTEN PEERS DIRECTORY}. Runs until the process is told to end. */
+  public static void main(String[] args) throws ReflectiveOperationException, InterruptedException {
+    NodeBuilder builder =
+        (NodeBuilder)
+            Class.forName(Program.MAIN)
+                .getMethod("node", String.class, String.class, String.class, Path.class)
+                .invoke(null, args[0], args[1], args[2], Path.of(args[3]));
+    RaftoralNode node = builder.owners(Owners.EVERY_NODE).start();
+    Runtime.getRuntime().addShutdownHook(new Thread(node::close));
+    System.out.println(node.name() + " is ready: " + node.address());
+    Thread.currentThread().join();
+  }
+}
