@@ -4,26 +4,46 @@ import io.raftoral.examples.samples.Errand;
 import io.raftoral.examples.service.ServiceCall;
 import io.raftoral.workflow.HistoryEntry;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
  * Compares what clients were told with what the ledger has seen.
+ *
+ * <p>The ledger sees when a call arrives, and not when it began. A node that stood still, or a call that was on its way, may arrive after
+ * another node has taken the workflow over; that is what fencing tokens are for, so such a call is counted as late and is no fault. No
+ * delay explains a token that two nodes use, a token that falls from one step to the next, or a step that arrives before any call of the
+ * step before it: each of these means that two nodes acted for the workflow at a time, or that a target could not tell them apart.
  *
  * @param workflows how many were accepted
  * @param checkpoints in all journals together
  * @param effects executions, by the ledger
  * @param repeated executions that were not the first of their effect: allowed, if they may run again
  * @param unknown effects that run at most once and whose workflow was told that their outcome is unknown
+ * @param takenOver workflows whose effects ran on more than one node
+ * @param late executions that arrived after one of the same workflow with a higher fencing token
  * @param faults promises that were broken, at most {@value #MAX_FAULTS}, in words
  * @param faultCount how many there are
  */
 record Reconciliation(
-    int workflows, long checkpoints, long effects, long repeated, int unknown, List<String> faults, int faultCount) {
+    int workflows,
+    long checkpoints,
+    long effects,
+    long repeated,
+    int unknown,
+    int takenOver,
+    long late,
+    List<String> faults,
+    int faultCount) {
   /** So many faults are put in words. */
   static final int MAX_FAULTS = 20;
 
@@ -33,38 +53,43 @@ record Reconciliation(
   }
 
   private static final class Clerk {
+    private static final Comparator<ServiceCall> BY_TOKEN = Comparator.comparingLong(ServiceCall::term);
+
     private final Errand.Request request;
     private final List<String> faults = new ArrayList<>();
     private int faultCount;
     private long repeated;
     private int unknown;
+    private int takenOver;
+    private long late;
 
     Clerk(Errand.Request request) {
       this.request = request;
     }
 
     Reconciliation check(List<ClientReport> reports, List<ServiceCall> ledger) {
-      Map<String, Map<String, List<ServiceCall>>> calls = new HashMap<>();
+      Map<String, List<ServiceCall>> calls = new HashMap<>();
       for (ServiceCall call : ledger) {
-        calls
-            .computeIfAbsent(call.workflow(), any -> new HashMap<>())
-            .computeIfAbsent(call.step(), any -> new ArrayList<>())
-            .add(call);
+        calls.computeIfAbsent(call.workflow(), any -> new ArrayList<>()).add(call);
       }
       long checkpoints = 0;
       for (ClientReport report : reports) {
-        check(report, calls.getOrDefault(report.workflow(), Map.of()));
+        check(report, calls.getOrDefault(report.workflow(), List.of()));
         checkpoints += report.journal().size();
         calls.remove(report.workflow());
       }
       calls.keySet().stream()
           .sorted()
           .forEach(workflow -> fault(workflow, "called the outside world, and nobody started it"));
-      return new Reconciliation(reports.size(), checkpoints, ledger.size(), repeated, unknown, List.copyOf(faults), faultCount);
+      return new Reconciliation(
+          reports.size(), checkpoints, ledger.size(), repeated, unknown, takenOver, late, List.copyOf(faults), faultCount);
     }
 
-    private void check(ClientReport report, Map<String, List<ServiceCall>> calls) {
+    private void check(ClientReport report, List<ServiceCall> arrived) {
       String workflow = report.workflow();
+      Map<String, List<ServiceCall>> calls = arrived.stream().collect(Collectors.groupingBy(ServiceCall::step));
+      oneNodeForEachToken(workflow, arrived);
+      oneStepAfterTheOther(workflow, arrived, calls);
       Errand.Answer answer = report.answer();
       if (answer == null) {
         fault(workflow, "was accepted, and did not complete: " + report.failure());
@@ -82,6 +107,46 @@ record Reconciliation(
       }
       atMostOnce(workflow, answer.onceKnown(), calls.getOrDefault(Errand.ONCE, List.of()));
       journal(report);
+    }
+
+    private void oneNodeForEachToken(String workflow, List<ServiceCall> arrived) {
+      Map<Long, Set<String>> nodes = new TreeMap<>();
+      long highest = Long.MIN_VALUE;
+      for (ServiceCall call : arrived) {
+        nodes.computeIfAbsent(call.term(), any -> new TreeSet<>()).add(call.node());
+        late += call.term() < highest ? 1 : 0;
+        highest = Math.max(highest, call.term());
+      }
+      nodes.forEach(
+          (token, users) -> {
+            if (users.size() > 1) {
+              fault(workflow, "the nodes " + users + " ran its effects with the same fencing token, " + token);
+            }
+          });
+      takenOver += arrived.stream().map(ServiceCall::node).distinct().count() > 1 ? 1 : 0;
+    }
+
+    /** A step begins when the outcome of the one before is committed, and no node that takes over later runs that one again. */
+    private void oneStepAfterTheOther(String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {
+      for (int step = 1; step <= request.steps(); step++) {
+        List<ServiceCall> before = calls.get(Errand.step(step));
+        List<ServiceCall> after = calls.get(step < request.steps() ? Errand.step(step + 1) : Errand.ONCE);
+        if (before == null || after == null) {
+          continue;
+        }
+        if (arrived.indexOf(after.getFirst()) < arrived.indexOf(before.getFirst())) {
+          fault(workflow, shown(after.getFirst()) + " arrived before " + shown(before.getFirst()));
+        }
+        ServiceCall highest = Collections.max(before, BY_TOKEN);
+        ServiceCall lowest = Collections.min(after, BY_TOKEN);
+        if (lowest.term() < highest.term()) {
+          fault(workflow, "its fencing token fell from " + shown(highest) + " to " + shown(lowest));
+        }
+      }
+    }
+
+    private static String shown(ServiceCall call) {
+      return call.step() + " (on " + call.node() + ", token " + call.term() + ")";
     }
 
     private void atLeastOnce(String workflow, String step, List<ServiceCall> calls) {

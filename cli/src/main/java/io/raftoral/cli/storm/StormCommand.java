@@ -82,6 +82,8 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
     line(result.effects(), "side effect", "in the ledger");
     line(result.repeated(), "repetition", "among them, of effects that run at least once");
     line(result.unknown(), "unknown outcome", "reported, of effects that run at most once");
+    line(result.takenOver(), "workflow", "with effects on more than one node");
+    line(result.late(), "late call", "of a former owner, which a target can refuse by the fencing token");
     line(result.faultCount(), "broken promise", "");
   }
 

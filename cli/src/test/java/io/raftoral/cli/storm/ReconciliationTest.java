@@ -24,6 +24,15 @@ class ReconciliationTest {
     return new ServiceCall("w", step, 1, key, 1, "n1");
   }
 
+  private static ServiceCall call(String step, String node, long token) {
+    return new ServiceCall("w", step, 1, step, token, node);
+  }
+
+  private void arrive(ServiceCall... calls) {
+    ledger.clear();
+    ledger.addAll(List.of(calls));
+  }
+
   private static HistoryEntry entry(long position, String name) {
     return new HistoryEntry("", position, Instant.EPOCH, "effect", name, "", 1);
   }
@@ -40,7 +49,55 @@ class ReconciliationTest {
   void whatWasPromisedIsFine() {
     ledger.add(call("step-1", "1"));
 
-    assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 4, 1, 0, List.of(), 0));
+    assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 4, 1, 0, 0, 0, List.of(), 0));
+  }
+
+  @Test
+  void aWorkflowMayGoToAnotherNodeAndComeBackWithHigherTokens() {
+    arrive(call("step-1", "n1", 1), call("step-1", "n2", 2), call("step-2", "n2", 3), call("once", "n1", 4));
+
+    assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 4, 1, 0, 1, 0, List.of(), 0));
+  }
+
+  @Test
+  void callsOfFormerOwnersThatArriveLateAreCountedAndAreNoFault() {
+    arrive(call("step-1", "n3", 3), call("step-2", "n3", 3), call("step-1", "n1", 1), call("step-1", "n2", 2), call("once", "n3", 3));
+
+    assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 5, 2, 0, 1, 2, List.of(), 0));
+  }
+
+  @Test
+  void twoNodesWithOneTokenAreFound() {
+    arrive(call("step-1", "n1", 7), call("step-2", "n2", 7), call("once", "n2", 8));
+    assertFault(ANSWER, "the nodes [n1, n2] ran its effects with the same fencing token, 7");
+  }
+
+  @Test
+  void aFormerOwnerThatGoesOnToTheNextStepIsFound() {
+    arrive(call("step-1", "n1", 1), call("step-1", "n2", 2), call("step-2", "n2", 2), call("step-2", "n1", 1), call("once", "n2", 2));
+    assertFault(ANSWER, "token fell from step-1 (on n2, token 2) to step-2 (on n1, token 1)");
+  }
+
+  @Test
+  void aTokenThatFallsOnOneNodeIsFound() {
+    arrive(call("step-1", "n1", 2), call("step-2", "n1", 2), call("once", "n1", 1));
+    assertFault(ANSWER, "token fell from step-2 (on n1, token 2) to once (on n1, token 1)");
+  }
+
+  @Test
+  void aNodeThatGoesOnWhileAnotherIsStillInTheStepBeforeIsFound() {
+    arrive(call("step-2", "n2", 2), call("step-1", "n1", 1), call("once", "n2", 2));
+    assertFault(ANSWER, "step-2 (on n2, token 2) arrived before step-1 (on n1, token 1)");
+  }
+
+  @Test
+  void tokensOfDifferentWorkflowsAreNotCompared() {
+    List<ServiceCall> others = ledger.stream().map(call -> new ServiceCall("v", call.step(), 1, call.step(), 1, "n2")).toList();
+    arrive(call("step-1", "n1", 1), call("step-2", "n1", 5), call("once", "n1", 5));
+    ledger.addAll(others);
+    List<ClientReport> reports = List.of(new ClientReport("w", ANSWER, null, journal), new ClientReport("v", ANSWER, null, journal));
+
+    assertThat(Reconciliation.of(REQUEST, reports, ledger)).isEqualTo(new Reconciliation(2, 8, 6, 0, 0, 0, 0, List.of(), 0));
   }
 
   @Test
