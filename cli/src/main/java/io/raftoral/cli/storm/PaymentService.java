@@ -33,9 +33,10 @@ final class PaymentService implements AutoCloseable {
    * A call that has ended.
    *
    * @param workflow who has called
+   * @param token the call's fencing token
    * @param beganNanos as {@link System#nanoTime} has it
    */
-  record Payment(String workflow, long beganNanos, long endedNanos) {}
+  record Payment(String workflow, long token, long beganNanos, long endedNanos) {}
 
   private PaymentService(HttpServer server, Duration latency) {
     this.server = server;
@@ -58,7 +59,7 @@ final class PaymentService implements AutoCloseable {
     CompletableFuture<Void> end = new CompletableFuture<>();
     CompletableFuture<Void> first = calls.putIfAbsent(exchange.getRequestHeaders().getFirst("Raftoral-Call"), end);
     if (first == null) {
-      work(call.workflow());
+      work(call);
       end.complete(null);
     } else {
       first.join();
@@ -67,14 +68,14 @@ final class PaymentService implements AutoCloseable {
     exchange.close();
   }
 
-  private void work(String workflow) {
+  private void work(ServiceCall call) {
     long began = System.nanoTime();
     try {
       Thread.sleep(latency);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }
-    payments.add(new Payment(workflow, began, System.nanoTime()));
+    payments.add(new Payment(call.workflow(), call.term(), began, System.nanoTime()));
   }
 
   /** What to give to nodes as {@code --effects-url}. */

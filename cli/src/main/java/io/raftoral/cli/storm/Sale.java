@@ -35,6 +35,9 @@ final class Sale {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
   private static final long POLL_MS = 100;
 
+  /** How long the lower limit waits for its first payment, beyond the time for which dead nodes may keep all its places. */
+  private static final Duration FIRST_PAYMENT = Duration.ofMinutes(1);
+
   private final Plan plan;
   private final Path directory;
   private final EventLog timeline;
@@ -212,9 +215,18 @@ final class Sale {
     long fromNanos = System.nanoTime();
     timeline.event("those that had begun before have ended, or their node has been dead for long enough");
     Thread.sleep(plan.pause());
+    awaitPayment(service, fromNanos);
     long toNanos = System.nanoTime();
     put(client, SaleOrder.PAYMENTS, plan.payments());
     timeline.event("payments are limited to " + plan.payments().running() + " at a time");
     return new SaleAudit.Lowered(plan.lowered(), fromNanos, toNanos);
+  }
+
+  /** A limit under which nothing is paid shows nothing, and the few places may all be a dead node's for a while. */
+  private void awaitPayment(PaymentService service, long fromNanos) throws InterruptedException {
+    long endNanos = System.nanoTime() + plan.payments().keptFor().multipliedBy(2).plus(FIRST_PAYMENT).toNanos();
+    while (!over && System.nanoTime() < endNanos && service.payments().stream().noneMatch(paid -> paid.beganNanos() >= fromNanos)) {
+      Thread.sleep(POLL_MS);
+    }
   }
 }

@@ -33,7 +33,12 @@ record SaleAudit(int orders, int payments, int mostAtATime, int mostWhileLowered
    *
    * @param fromNanos as {@link System#nanoTime} has it
    */
-  record Lowered(int running, long fromNanos, long toNanos) {}
+  record Lowered(int running, long fromNanos, long toNanos) {
+    /** Whether a payment began in this time. */
+    boolean covers(Payment payment) {
+      return payment.beganNanos() >= fromNanos && payment.beganNanos() < toNanos;
+    }
+  }
 
   /** The id of a customer's order; numbers rise from 0. */
   static String id(int customer, int number) {
@@ -52,12 +57,17 @@ record SaleAudit(int orders, int payments, int mostAtATime, int mostWhileLowered
     if (lowered.running() > 0 && mostLowered > lowered.running()) {
       faults.add(mostLowered + " payments at a time, after the limit was lowered to " + lowered.running());
     }
+    if (lowered.running() > 0 && payments.stream().noneMatch(lowered::covers)) {
+      faults.add("no payment began while the limit was " + lowered.running() + ", so nothing shows that it holds; if none was left, "
+          + "have more orders");
+    }
     int inWindow = within(payments, WINDOW_NANOS);
     double allowed = limits.burst() + limits.rate() * (WINDOW_NANOS + LATE_NANOS) / 1e6 / limits.period().toMillis();
     if (limits.rate() > 0 && inWindow > allowed) {
       faults.add(String.format(Locale.ROOT, "%d payments have begun within 10 s, where %.0f may", inWindow, allowed));
     }
     order(customers, each, payments, faults);
+    oneAtATime(customers, each, payments, faults);
     return new SaleAudit(customers * each, payments.size(), most, mostLowered, within(payments, TimeUnit.SECONDS.toNanos(1)), faults);
   }
 
@@ -89,6 +99,28 @@ record SaleAudit(int orders, int payments, int mostAtATime, int mostWhileLowered
       most = Math.max(most, last + 1 - first);
     }
     return most;
+  }
+
+  /**
+   * A customer's next order begins when the payment that counts has returned, which is one with the order's highest fencing token. A call
+   * that a dead node has left behind may still be at the service then: the queue of orders promises nothing about it.
+   */
+  private static void oneAtATime(int customers, int each, List<Payment> payments, List<String> faults) {
+    Map<String, Payment> first = new HashMap<>();
+    Map<String, Payment> counting = new HashMap<>();
+    for (Payment payment : payments) {
+      first.putIfAbsent(payment.workflow(), payment);
+      counting.merge(payment.workflow(), payment, (earlier, later) -> later.token() > earlier.token() ? later : earlier);
+    }
+    for (int customer = 0; customer < customers; customer++) {
+      for (int number = 1; number < each; number++) {
+        Payment before = counting.get(id(customer, number - 1));
+        Payment next = first.get(id(customer, number));
+        if (before != null && next != null && next.beganNanos() < before.endedNanos() && before.beganNanos() < next.endedNanos()) {
+          faults.add(next.workflow() + " and " + before.workflow() + " were paid at the same time");
+        }
+      }
+    }
   }
 
   /** A payment may be made again when its node has died, but none after the customer's next one. */
