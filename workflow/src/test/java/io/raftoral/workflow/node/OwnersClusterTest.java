@@ -90,6 +90,10 @@ class OwnersClusterTest {
     return charge(effect);
   }
 
+  private static double share(RaftoralNode asked, String name) {
+    return asked.client().clusterStatus().nodes().stream().filter(node -> node.node().equals(name)).findFirst().orElseThrow().share();
+  }
+
   @Test
   void aNodeThatClosesLetsItsEffectsEndAndInterruptsNoOthers() {
     try (TestCluster cluster = new TestCluster(directory, 3, slow)) {
@@ -105,9 +109,14 @@ class OwnersClusterTest {
       await().atMost(TestCluster.PATIENCE).until(begun::get, count -> count == ORDERS);
 
       CompletableFuture<Void> closing = CompletableFuture.runAsync(() -> leader.close(TestCluster.PATIENCE), task -> Thread.ofPlatform().start(task));
+      // It has begun to close when it has given away all but the few slots in which its effects are under way.
+      await().atMost(TestCluster.PATIENCE).until(() -> share(other, leader.name()), share -> share < 0.1);
+      assertThat(interrupted).hasValue(0);
+      assertThat(closing).isNotDone();
+
       go.countDown();
       closing.join();
-      assertThat(handles).allSatisfy(handle -> assertThat(handle.result()).startsWith("n"));
+      assertThat(handles.stream().map(WorkflowHandle::result)).as("who has paid").contains(leader.name(), other.name());
       assertThat(charged.values()).hasSize(ORDERS).allSatisfy(nodes -> assertThat(nodes).hasSize(1));
       assertThat(interrupted).hasValue(0);
     }
