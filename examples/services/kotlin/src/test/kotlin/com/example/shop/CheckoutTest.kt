@@ -3,9 +3,13 @@ package com.example.shop
 import io.raftoral.simulation.junit.EffectMoment
 import io.raftoral.simulation.junit.SimulatedCluster
 import io.raftoral.workflow.ConfigurationException
+import io.raftoral.workflow.QueueEntry
+import io.raftoral.workflow.QueueLimits
 import io.raftoral.workflow.Raftoral
+import io.raftoral.workflow.StartOptions
 import io.raftoral.workflow.WorkflowType
 import io.raftoral.workflow.annotation.DistributedWorkflow
+import io.raftoral.workflow.annotation.SideEffect
 import io.raftoral.workflow.lint.LintPolicy
 import java.time.Duration
 import org.junit.jupiter.api.Assertions.assertEquals
@@ -16,6 +20,14 @@ import org.junit.jupiter.api.extension.RegisterExtension
 import org.junit.jupiter.params.ParameterizedTest
 import org.junit.jupiter.params.provider.CsvSource
 import org.junit.jupiter.params.provider.EnumSource
+
+@DistributedWorkflow
+class Refund {
+  fun run(order: Order): String = pay(order.id)
+
+  @SideEffect(limit = "bank")
+  private fun pay(id: String): String = "$id is paid back"
+}
 
 class CheckoutTest {
   private val charged = mutableMapOf<String, Long>()
@@ -36,7 +48,8 @@ class CheckoutTest {
 
   @JvmField
   @RegisterExtension
-  val cluster: SimulatedCluster = SimulatedCluster.of(3).register(Checkout::class.java, bank).register(sum).build()
+  val cluster: SimulatedCluster =
+    SimulatedCluster.of(3).register(Checkout::class.java, bank).register(Refund::class.java).register(sum).build()
 
   private val order = Order("o-1", listOf(Item("tea", 450), Item("cup", 900, count = 2)))
 
@@ -56,6 +69,34 @@ class CheckoutTest {
   fun `an order without another card expires`() {
     val run = cluster.client().start(Checkout::run, order.id, order)
     assertEquals(Outcome.Expired, run.result(Duration.ofDays(2)))
+  }
+
+  @Test
+  fun `an order waits in a queue for the customer's order before it`() {
+    cluster.client().queues().put("orders", QueueLimits.atMost(10).withRunningPerKey(1))
+    val ada = cluster.client().with(StartOptions.DEFAULT.withQueue(QueueEntry.`in`("orders").withKey("Ada")))
+    val first = ada.start(Checkout::run, "o-1", order)
+    val second = ada.start(Checkout::run, "o-2", order.copy(id = "o-2"))
+    second.signal(Checkout::useCard, "hers")
+    cluster.advance(Duration.ofHours(1))
+    assertEquals(1L, cluster.client().queues().describe("orders").waiting())
+    assertTrue(charged.isEmpty())
+
+    first.signal(Checkout::useCard, "another")
+    assertEquals(Outcome.Paid("receipt of hers", 2250), second.result())
+    assertEquals(2, charged.size)
+  }
+
+  @Test
+  fun `an effect with a limit waits for its turn`() {
+    cluster.client().queues().put("bank", QueueLimits.atMost(1))
+    cluster.client().queues().pause("bank")
+    val run = cluster.client().start(Refund::run, "r-1", order)
+    cluster.advance(Duration.ofMinutes(1))
+    assertEquals(1L, cluster.client().queues().describe("bank").waiting())
+
+    cluster.client().queues().resume("bank")
+    assertEquals("o-1 is paid back", run.result())
   }
 
   @Test
