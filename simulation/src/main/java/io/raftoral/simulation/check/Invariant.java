@@ -13,7 +13,7 @@ public enum Invariant {
   I9_JOURNAL(Kind.SAFETY, "a workflow's journal is written once, by the active node of its term"),
   I10_TIMERS(Kind.SAFETY, "timers fire once and never early"),
   I11_NO_LOST_WORKFLOW(Kind.LIVENESS, "every accepted workflow ends once the cluster is healed"),
-  QUEUES(Kind.SAFETY, "a queue lets each run begin once, never more at a time than may, and those of a key in their order"),
+  QUEUES(Kind.SAFETY, "a queue lets each run begin once, when it is its turn and the limits in force allow it"),
   I12_BOUNDS(Kind.SAFETY, "queues and buffers stay within their bounds"),
   LEASE(Kind.SAFETY, "while a leader holds a lease nobody else becomes leader"),
   PROPOSALS(Kind.SAFETY, "what was refused is never applied, what was appended is applied there or nowhere, and once"),

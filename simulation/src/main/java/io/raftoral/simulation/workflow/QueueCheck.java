@@ -9,13 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the outside world has seen what a queue promises: never more of its workflows at a time than may run, and those of one key
- * one after the other, in the order in which their starts were committed. A workflow is seen from its first side effect to its last.
+ * one after the other; if they have one priority, in the order in which their starts were committed. A workflow is seen from its first
+ * side effect to its last.
  */
 final class QueueCheck {
   private QueueCheck() {}
 
   /** A workflow that was started into the queue. Runs are numbered in the order of the log. */
-  record Entry(String id, long run, String key) {}
+  record Entry(String id, long run, String key, int priority) {}
 
   /** When the world has seen a workflow. */
   private record Seen(Entry entry, long fromNanos, long toNanos) {
@@ -48,7 +49,9 @@ final class QueueCheck {
     for (int i = 0; i < seen.size(); i++) {
       Seen one = seen.get(i);
       for (Seen later : seen.subList(i + 1, seen.size())) {
-        if (!one.entry().key().isEmpty() && one.entry().key().equals(later.entry().key()) && later.fromNanos() <= one.toNanos()) {
+        boolean sameKey = !one.entry().key().isEmpty() && one.entry().key().equals(later.entry().key());
+        boolean wentFirst = one.entry().priority() != later.entry().priority() && later.toNanos() < one.fromNanos();
+        if (sameKey && !wentFirst && later.fromNanos() <= one.toNanos()) {
           return one + " and then, of the same key, " + later;
         }
       }

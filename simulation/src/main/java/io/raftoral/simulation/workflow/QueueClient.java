@@ -12,6 +12,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -21,23 +22,33 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A queue, those who start workflows into it, and the operator who changes its limits, pauses and resumes it. When the cluster is
  * healed all that waits has to begin and end, one after the other for each key. Then the outside world is asked what it has seen
- * ({@link QueueCheck}).
+ * ({@link QueueCheck}). Meanwhile {@link QueueModel} judges each step.
+ *
+ * <p>In some seeds the queue is <i>rushed</i>: more and shorter workflows come faster than they can run, with priorities and
+ * deduplication keys, also while the queue is paused or drains, and the operator purges it and changes its rate.
  */
 final class QueueClient {
   /** Where the side effects of these workflows wait. */
   static final String PLACES = "places";
 
-  private static final String QUEUE = "queue";
+  /** Where the workflows wait. */
+  static final String QUEUE = "queue";
+
   private static final long ATTEMPT_NANOS = 500_000_000L;
   private static final double RETRY_NANOS = 40_000_000;
   private static final double THINK_NANOS = 300_000_000;
   private static final int MAX_OPERATIONS = 3;
+  private static final double RUSH_NANOS = 10_000_000;
+
+  /** How many more workflows a rush has: enough for a tenth place to be given while many wait. */
+  private static final int MORE_IN_A_RUSH = 12;
 
   private final World world;
   private final WorkflowCluster cluster;
@@ -45,6 +56,13 @@ final class QueueClient {
   private final EffectLedger ledger;
   private final ScheduleClient.Runs runs;
   private final SimRandom random;
+  private final QueueModel model;
+
+  /** Decides whether there is a rush, and what happens in it. */
+  private final SimRandom rush;
+
+  private final boolean rushed;
+  private final boolean purges;
   private final int count;
   private final QueueLimits limits;
   private final int places;
@@ -58,6 +76,7 @@ final class QueueClient {
   private final List<QueueCheck.Entry> entries = new ArrayList<>();
   private int attempt;
   private int requests;
+  private int starts;
   private boolean there;
   private boolean healed;
   private boolean freed;
@@ -65,20 +84,24 @@ final class QueueClient {
   private long freedNanos = Long.MAX_VALUE;
 
   /** One that does not exist yet, and {@code count} workflows that are to wait in it. */
-  QueueClient(Scene scene, int count, ScheduleClient.Runs runs) {
+  QueueClient(Scene scene, int count, QueueModel model, ScheduleClient.Runs runs) {
     this.world = scene.world();
     this.cluster = scene.cluster();
     this.marks = scene.marks();
     this.ledger = scene.ledger();
     this.runs = runs;
     this.random = world.random("queue");
-    this.count = count;
+    this.model = model;
     QueueLimits some = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
     SimRandom effects = world.random("queue.effects");
     this.crowded = effects.chance(0.4);
     this.keyed = crowded && effects.chance(0.4);
     this.places = random.pick(1, 2) + (keyed ? 1 : 0);
     this.limits = random.chance(0.3) ? some.withRate(10, Duration.ofSeconds(1)).withBurst(1) : some;
+    this.rush = world.random("queue.rush");
+    this.rushed = !crowded && rush.chance(0.8);
+    this.purges = rushed && rush.chance(0.5);
+    this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
   }
 
   /** Whether a workflow comes from the queue. */
@@ -129,8 +152,8 @@ final class QueueClient {
 
   // ------------------------------------------------------------------------------------------- requests
 
-  /** Asks any node, and another one if no answer comes, until it is done. */
-  private void ask(Request.Command request, BiConsumer<Answer, Integer> done) {
+  /** Asks any node, and another one if no answer comes, until it is done. A start in a rush may be turned away: it has no answer. */
+  private void ask(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
     int mine = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
     world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
@@ -144,6 +167,8 @@ final class QueueClient {
           int next = ++attempt;
           if (refused == null) {
             done.accept(answer, node);
+          } else if (rushed && request instanceof Request.StartAgain && isTurnedAway(refused)) {
+            done.accept(null, node);
           } else {
             marks.hit(Mark.COMMAND_REFUSED);
             later(RETRY_NANOS, () -> {
@@ -155,6 +180,11 @@ final class QueueClient {
         }
       });
     });
+  }
+
+  private static boolean isTurnedAway(Throwable failure) {
+    return (failure instanceof CompletionException ? failure.getCause() : failure) instanceof RefusedException refused
+        && (refused.code() == RefusedException.Code.ID_IN_USE || refused.code() == RefusedException.Code.OVERLOADED);
   }
 
   private void later(double meanNanos, Runnable action) {
@@ -174,8 +204,12 @@ final class QueueClient {
   }
 
   private void next() {
-    later(THINK_NANOS, () -> {
-      if (healed || entries.size() == count) {
+    later(rushed ? RUSH_NANOS : THINK_NANOS, () -> {
+      if (healed || starts >= count) {
+        return;
+      }
+      if (rushed) {
+        nextInRush();
         return;
       }
       switch (random.nextInt(6)) {
@@ -186,28 +220,81 @@ final class QueueClient {
             change(Kind.RESUME, this::next);
           }
         }));
-        default -> enter();
+        default -> enter(this::next);
       }
     });
   }
 
-  private void enter() {
-    String id = (keyed && entries.size() % 3 < 2 ? "qk" : "q") + (entries.size() + 1);
-    String key = random.pick("", "a", "a", "b");
-    // From its first side effect to its last a workflow is seen: with one alone, hardly any is beside another.
-    String program =
-        crowded ? Program.drawCrowd(random) : random.chance(0.3) ? Program.drawPlain(random, MAX_OPERATIONS) : Program.drawBusy(random, 2, 4);
+  private void nextInRush() {
+    switch (rush.nextInt(14)) {
+      case 0 -> put(limits.withRunning(1), this::next);
+      case 1 -> put(limits, this::next);
+      case 2 -> put(limits.withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1)).withBurst(rush.pick(1, 1, 3)), this::next);
+      case 3, 4 -> enterDuring(Kind.PAUSE, (int) rush.between(3, 10));
+      case 5 -> enterDuring(Kind.DRAIN, 1);
+      case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
+      default -> enter(this::next);
+    }
+  }
+
+  private void enterDuring(Kind kind, int workflows) {
+    change(kind, () -> enterAndResume(workflows));
+  }
+
+  private void enterAndResume(int workflows) {
+    if (workflows == 0) {
+      change(Kind.RESUME, this::next);
+    } else {
+      enter(() -> enterAndResume(workflows - 1));
+    }
+  }
+
+  private void enter(Runnable next) {
+    String id = (keyed && starts % 3 < 2 ? "qk" : "q") + (starts + 1);
+    starts++;
+    QueueEntry entry = entry();
+    String program = program();
     Request.Start start =
         new Request.Start(
             Program.TYPE, 0, id, ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8), Request.Start.NO_TIMEOUT, Map.of(Program.HEADER, id));
-    QueueEntry entry = QueueEntry.in(QUEUE).withKey(key);
-    ask(new Request.StartAgain(start, "start", IdReuse.NEVER, "", new byte[0], false, entry), (answer, node) -> {
+    Request.StartAgain request = new Request.StartAgain(start, "start", IdReuse.NEVER, "", new byte[0], false, entry);
+    if (rushed && rush.chance(0.1)) {
+      // As a client does that has lost its connection. Only the second answer counts.
+      ask(request, (answer, node) -> {});
+    }
+    ask(request, (answer, node) -> {
       if (answer instanceof Answer.Started started) {
-        entries.add(new QueueCheck.Entry(id, started.run(), key));
-        runs.found(id, program, OverlapPolicy.ALLOW);
-        next();
+        if (!model.hasTaken(id)) {
+          cluster.violated(Invariant.QUEUES, node, "a start to return when its workflow is in the queue", id + " never was");
+        }
+        entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
+        // A purge terminates it as a schedule would.
+        runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
       }
+      next.run();
     });
+  }
+
+  private QueueEntry entry() {
+    QueueEntry entry = QueueEntry.in(QUEUE).withKey(random.pick("", "a", "a", "b"));
+    if (!rushed) {
+      return entry;
+    }
+    return entry
+        .withKey(rush.pick(entry.key(), entry.key(), ""))
+        .withPriority(rush.pick(QueueEntry.FIRST, QueueEntry.DEFAULT_PRIORITY, QueueEntry.DEFAULT_PRIORITY, QueueEntry.LAST))
+        .withDeduplicationKey(rush.pick("", "", "", "", "x", "y"));
+  }
+
+  private String program() {
+    if (rushed) {
+      return Program.drawBusy(rush, 1, 2);
+    }
+    // From its first side effect to its last a workflow is seen: with one alone, hardly any is beside another.
+    if (crowded) {
+      return Program.drawCrowd(random);
+    }
+    return random.chance(0.3) ? Program.drawPlain(random, MAX_OPERATIONS) : Program.drawBusy(random, 2, 4);
   }
 
   // ---------------------------------------------------------------------------------------------- the end
@@ -217,8 +304,14 @@ final class QueueClient {
     int node = 1 + random.nextInt(cluster.nodes());
     cluster.onNode(node, engine -> {
       QueueDescription queue = queue(engine);
-      if (!over && freed && queue != null && queue.waiting() + queue.running() == 0 && queue.begun() >= entries.size()) {
+      if (over || !freed || queue == null) {
+        return;
+      }
+      if (queue.waiting() + queue.running() == 0 && model.counts().equals(new QueueModel.Counts(0, 0, queue.begun()))) {
         judge(node, queue);
+      } else if (queue.paused()) {
+        // A pause that was long under way may have come after the last resume.
+        change(Kind.RESUME, () -> {});
       }
     });
     world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
@@ -236,9 +329,9 @@ final class QueueClient {
     over = true;
     marks.hit(Mark.QUEUE_FINISHED);
     world.note(queue.begun());
-    // One more may have been started whose answer came after the healing.
-    if (queue.begun() > entries.size() + 1) {
-      cluster.violated(Invariant.QUEUES, node, "each workflow to begin once, of " + entries.size(), queue.begun() + " have begun");
+    // A start may have come through whose client has given up, or was turned away at another attempt.
+    if (queue.begun() > starts) {
+      cluster.violated(Invariant.QUEUES, node, "each workflow to begin once, of " + starts, queue.begun() + " have begun");
     }
     String wrong = QueueCheck.check(entries, limits.running(), freedNanos, id -> ledger.seen(id).calls());
     if (wrong != null && ledger.trustsLeases()) {

@@ -85,6 +85,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final List<WorkflowClient> clients = new ArrayList<>();
   private final List<ScheduleClient> schedules = new ArrayList<>();
   private @Nullable QueueClient queue;
+  private @Nullable QueueWatch queueWatch;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
   private final OwnerHistory owners = new OwnerHistory();
@@ -182,7 +183,9 @@ public final class RandomWorkflows implements EngineSetup {
   /** Plans a queue with {@code count} workflows, unless that is 0. */
   public void queue(int count, long withinMs) {
     if (count > 0) {
-      queue = new QueueClient(scene, count, this::scheduled);
+      QueueModel model = new QueueModel(cluster::violated, marks);
+      queueWatch = new QueueWatch(QueueClient.QUEUE, model, cluster::violated);
+      queue = new QueueClient(scene, count, model, this::scheduled);
       queue.start(withinMs * 1_000_000 / 2);
     }
   }
@@ -429,6 +432,9 @@ public final class RandomWorkflows implements EngineSetup {
   public void applying(int node, List<Committed> entries) {
     chronicle.applying(entries);
     upgrade.applying(node, entries);
+    if (queueWatch != null) {
+      queueWatch.applying(entries);
+    }
     appliedTerm.put(node, entries.getLast().term());
   }
 
@@ -440,6 +446,9 @@ public final class RandomWorkflows implements EngineSetup {
 
   @Override
   public void applied(int node, List<Committed> entries, WorkflowEngine engine) {
+    if (queueWatch != null && watchesWrites(entries)) {
+      queueWatch.applied(node, engine);
+    }
     for (Committed entry : entries) {
       if (entry.index() > lastRead) {
         lastRead = entry.index();

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class QueueCheckTest {
-  private static final List<Entry> THREE = List.of(new Entry("q1", 11, "a"), new Entry("q2", 12, "a"), new Entry("q3", 13, ""));
+  private static final List<Entry> THREE =
+      List.of(new Entry("q1", 11, "a", 5), new Entry("q2", 12, "a", 5), new Entry("q3", 13, "", 5));
 
   private static List<Call> at(long... ms) {
     EffectContext effect = new EffectContext("q", "e", 1, "k", "k", 1, "n1", EffectProgress.NONE, "t", Map.of());
@@ -36,6 +37,13 @@ class QueueCheckTest {
   void tooManyAtATimeAreFound() {
     assertThat(check(1, 99, Map.of("q1", at(1, 5), "q2", at(6), "q3", at(2, 3)))).startsWith("1 may run at a time, and these did");
     assertThat(check(1, 1, Map.of("q1", at(1, 5), "q2", at(6), "q3", at(2, 3)))).as("after the limit is gone").isNull();
+  }
+
+  @Test
+  void runOfAnotherPriorityMayGoFirstButNotBesideOneOfItsKey() {
+    List<Entry> two = List.of(new Entry("q1", 11, "a", 5), new Entry("q2", 12, "a", 1));
+    assertThat(QueueCheck.check(two, 3, 0, id -> id.equals("q1") ? at(6, 7) : at(1, 2))).isNull();
+    assertThat(QueueCheck.check(two, 3, 0, id -> id.equals("q1") ? at(6, 7) : at(1, 9))).contains("of the same key");
   }
 
   @Test
