@@ -45,6 +45,9 @@ sealed interface Patch {
   /** Inside the method, the {@code ordinal}-th call of {@code callee}, whose last two arguments are longs, answers the first. */
   record CallGivesFirst(String className, String method, String callee, int ordinal) implements Patch {}
 
+  /** Inside the method, calls of {@code callee} call another method of the same class and type. */
+  record CallsOther(String className, String method, String callee, String other) implements Patch {}
+
   /** Inside the method, the {@code ordinal}-th conditional branch, from 0, always or never jumps. */
   record BranchForced(String className, String method, int ordinal, boolean jumps) implements Patch {}
 
@@ -132,6 +135,11 @@ sealed interface Patch {
               p.method(), p.ordinal(), changes, InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> builder.pop2());
+      case CallsOther p ->
+          replacing(
+              p.method(), ALL, changes, InvokeInstruction.class,
+              call -> call.name().equalsString(p.callee()),
+              (builder, call) -> builder.invoke(call.opcode(), call.owner().asSymbol(), p.other(), call.typeSymbol(), call.isInterface()));
       case BranchForced p ->
           replacing(
               p.method(), p.ordinal(), changes, BranchInstruction.class,

@@ -3,6 +3,7 @@ package io.raftoral.simulation.mutation;
 import io.raftoral.simulation.mutation.Patch.BranchForced;
 import io.raftoral.simulation.mutation.Patch.CallAnswers;
 import io.raftoral.simulation.mutation.Patch.CallGivesFirst;
+import io.raftoral.simulation.mutation.Patch.CallsOther;
 import io.raftoral.simulation.mutation.Patch.ComparesEqual;
 import io.raftoral.simulation.mutation.Patch.OneCallAnswers;
 import io.raftoral.simulation.mutation.Patch.ReadsOtherField;
@@ -113,6 +114,20 @@ public enum PlantedBug {
   QUEUE_NEVER_FULL(
       "a queue does not look how many of its runs have not ended", new Returns(Names.ENGINE + "state.LiveQueue", "isFull", 0)),
   KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.LiveQueue", "admits", 1)),
+  QUEUE_ORDER_REVERSED("of a key's runs the last one begins first", new CallsOther(Names.QUEUE_LINES, "add", "addLast", "addFirst")),
+  QUEUED_RUN_LOST("a run leaves its queue and is not woken", new CallAnswers(Names.QUEUE_STATE, "begin", "begins", 0)),
+  QUEUED_RUN_DOUBLED(
+      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.Starts", "startAgain", "info", 0)),
+  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.LiveQueue", "nextMs", 0)),
+  PRIORITY_IGNORED("every place goes to the oldest turn", new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
+  PRIORITY_STARVES("no place goes to the oldest turn", new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
+  KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "begin", "endTurn", 0)),
+  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "refusal", "get", 1, 0)),
+  DEDUPLICATION_KEY_KEPT("a deduplication key stays taken when its run has begun", new Skips(Names.QUEUE_STATE, "forgetDuplicate")),
+  // No queue is touched at the two places where these read that instead.
+  PAUSE_IGNORED("runs begin while their queue is paused", new ReadsOtherField(Names.QUEUE_STATE, "move", "paused", "isTouched")),
+  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "refusal", "draining", "isTouched")),
+  PURGE_IGNORED("runs that were purged go on waiting", new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
   PLACE_NOT_AWAITED(
       "a side effect runs before it has a place of its queue", new Returns(Names.RUN + "Places$Asked", "isGiven", 1),
       new Returns(Names.RUN + "Places$Asked", "isCurrent", 1)),
@@ -293,6 +308,8 @@ public enum PlantedBug {
     static final String RUNTIME = ENGINE + "runtime.EngineRuntime";
     static final String APPLIER = ENGINE + "state.Applier";
     static final String STATE_WRITER = ENGINE + "state.StateWriter";
+    static final String QUEUE_STATE = ENGINE + "state.QueueState";
+    static final String QUEUE_LINES = ENGINE + "state.QueueLines";
 
     private Names() {}
   }
