@@ -242,10 +242,13 @@ final class QueueClient {
   }
 
   private void enterAndResume(int workflows) {
-    if (workflows == 0) {
-      change(Kind.RESUME, this::next);
-    } else {
+    if (workflows > 0) {
       enter(() -> enterAndResume(workflows - 1));
+    } else if (purges && rush.chance(0.5)) {
+      // At other times often nothing waits.
+      change(Kind.PURGE, () -> change(Kind.RESUME, this::next));
+    } else {
+      change(Kind.RESUME, this::next);
     }
   }
 
