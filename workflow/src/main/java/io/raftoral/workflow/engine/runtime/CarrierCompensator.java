@@ -57,6 +57,11 @@ final class CarrierCompensator {
     Lodger() {
       super(System.nanoTime());
     }
+
+    void look() {
+      runs = thread.getState() == Thread.State.RUNNABLE;
+      isInterrupted = thread.isInterrupted();
+    }
   }
 
   private CarrierCompensator() {
@@ -90,7 +95,7 @@ final class CarrierCompensator {
     try {
       long nowNanos = System.nanoTime();
       List<Lodger> old = guests.stream().filter(guest -> nowNanos - guest.sinceNanos >= CarrierNeed.HELD_NANOS).toList();
-      old.forEach(guest -> guest.runs = guest.thread.getState() == Thread.State.RUNNABLE);
+      old.forEach(Lodger::look);
       boolean free = answered;
       if (more > 0 || !old.isEmpty() && (!free || old.stream().anyMatch(guest -> guest.runs))) {
         int usual = scheduler().getParallelism() - more;

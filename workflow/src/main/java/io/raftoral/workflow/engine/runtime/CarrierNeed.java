@@ -11,6 +11,7 @@ import java.util.Map;
  * <p>How long that is depends on how many carriers compute. Another one costs nothing beside those that hang. Beside those that compute it
  * slows all of them down, and the node's own threads, until the node counts as dead. And Java keeps it busy for as long as work waits,
  * needed or not. So for each processor's worth of carriers that compute beyond the usual ones, it takes {@value #SLOWER} times as long.
+ * That does not hold for code that ignores an interrupt: nobody waits for its end, which may never come.
  *
  * <p>Confined to one thread.
  */
@@ -23,12 +24,18 @@ final class CarrierNeed {
 
   private static final int SLOWER = 4;
 
-  /** Seven minutes at most: code that computes for ever does not stop all workflows for ever. */
+  /** Seven minutes at most until there are more: code that computes for ever does not stop all workflows for ever. */
   private static final int MAX_STEPS = 6;
+
+  /** For so many looks code may go on after an interrupt. */
+  private static final int MAX_DEAF_LOOKS = 10;
 
   private Map<Long, Use> uses = new HashMap<>();
   private long looks;
   private int computing;
+
+  /** When one was made up for last. */
+  private long grownNanos;
 
   /** How many of those who wait are thought to keep their carriers: in native code, for example. */
   private int pinned;
@@ -42,6 +49,10 @@ final class CarrierNeed {
     /** Whether it runs or is ready to, or else waits. */
     boolean runs;
 
+    /** Whether it was interrupted, and has not taken notice. */
+    boolean isInterrupted;
+
+    private int deafLooks;
     private boolean isCompensated;
 
     Guest(long sinceNanos) {
@@ -66,15 +77,19 @@ final class CarrierNeed {
     double limitNanos = HELD_NANOS * Math.pow(SLOWER, steps);
     int held = 0;
     int waiting = 0;
-    // No more can have carriers that are not made up for: the others wait for one.
-    int unknown = usual;
+    // No more can have carriers that are not made up for: the others wait for one, and may be as old as they like.
+    int unknown = more == 0 || nowNanos - grownNanos >= limitNanos ? usual : 0;
     for (Guest guest : guests) {
+      guest.deafLooks = guest.runs && guest.isInterrupted ? guest.deafLooks + 1 : 0;
       if (!guest.runs) {
         guest.isCompensated = false;
         waiting++;
+      } else if (guest.deafLooks >= MAX_DEAF_LOOKS) {
+        guest.isCompensated = true;
       } else if (!guest.isCompensated && unknown > 0 && nowNanos - guest.sinceNanos >= limitNanos) {
         guest.isCompensated = true;
         unknown--;
+        grownNanos = nowNanos;
       }
       held += guest.isCompensated ? 1 : 0;
     }

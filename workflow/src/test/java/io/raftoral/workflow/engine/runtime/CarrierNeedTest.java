@@ -137,8 +137,8 @@ class CarrierNeedTest {
       aside.add(new CarrierNeed.Guest(0));
       aside.getLast().runs = answered;
     }
-    pass(10_000);
-    assertThat(carriers).hasSizeLessThanOrEqualTo(6 * USUAL);
+    pass(600_000);
+    assertThat(carriers).hasSizeLessThanOrEqualTo(8 * USUAL);
   }
 
   @ParameterizedTest
@@ -157,6 +157,16 @@ class CarrierNeedTest {
     queue(6, Kind.COMPUTES, FOR_EVER);
     pass(3_000);
     assertThat(more).isEqualTo(6);
+  }
+
+  @Test
+  void bodiesThatComputeOnThoughTheyWereInterruptedAreMadeUpForAfterASecond() {
+    queue(20, Kind.COMPUTES, FOR_EVER);
+    for (int looks = 0; looks < 120; looks++) {
+      carriers.forEach(carrier -> carrier.guest.isInterrupted = true);
+      pass(100);
+    }
+    assertThat(more).isEqualTo(20);
   }
 
   @Test
