@@ -683,25 +683,26 @@ public final class Places implements Lingering.Sender {
    * from a backup another one may have had its number, whose places nobody else gives back.
    */
   void restored() {
-    // First: how soon it loses its places may have changed with those that it has got.
+    Map<Long, Boolean> known = reader.placesAskedBy(self);
+    try (ShortLock _ = lock.hold()) {
+      lent.endAll();
+      known.keySet().forEach(number -> numbers = Math.max(numbers, number));
+      known.keySet().stream().filter(number -> !asked.containsKey(number)).toList().forEach(this::giveBack);
+      // One that was given may have been lost since. One that is under way may come as well: nobody will want it.
+      asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
+    }
+    // In between: being heard would let an effect begin in a place that is lost, and a new place may be lost sooner than those before.
     reader.placeHolders((holder, seenMs, keptMs) -> applied(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs)));
     List<Asked> given = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
-      lent.endAll();
-      Map<Long, Boolean> known = reader.placesAskedBy(self);
-      known.keySet().forEach(number -> numbers = Math.max(numbers, number));
       known.forEach(
           (number, has) -> {
             Asked place = asked.get(number);
-            if (place == null) {
-              giveBack(number);
-            } else if (has && !place.given) {
+            if (place != null && has && !place.given) {
               place.given = true;
               given.add(place);
             }
           });
-      // One that was given may have been lost since. One that is under way may come as well: nobody will want it.
-      asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
     }
     given.forEach(place -> place.wake.run());
   }
