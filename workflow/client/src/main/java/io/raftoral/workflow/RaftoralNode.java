@@ -37,7 +37,8 @@ public interface RaftoralNode extends AutoCloseable {
 
   /**
    * Stops like {@link #close()}, but first waits until no at-most-once effect is in flight here, since the outcome of one
-   * that is interrupted would be unknown. Meanwhile the node serves requests, and begins all effects but those.
+   * that is interrupted would be unknown. Meanwhile the node serves requests, and begins all effects but those. Where workflows
+   * have {@link Owners}, it waits for effects of both kinds, and hands each workflow over when its effect has ended.
    *
    * @param drain how long to wait at most
    */
