@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.PayloadException;
@@ -17,6 +18,7 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -113,11 +116,21 @@ class SecretValuesTest {
     }
   }
 
+  /** Throws exceptions of its own, which are logged, around those of effects. */
+  private static final class Wrapping implements WorkflowInterceptor {
+    @Override
+    public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) {
+      try {
+        return attempt.call();
+      } catch (Exception failed) {
+        throw new IllegalStateException(failed);
+      }
+    }
+  }
+
   private TestCluster cluster(String name, @Nullable ValueCodec codec) {
     TestCluster cluster = new TestCluster(directory.resolve(name), 3, EVERYTHING, CHILD);
-    if (codec != null) {
-      cluster.others = (node, builder) -> builder.valueCodec(codec);
-    }
+    cluster.others = (_, builder) -> (codec == null ? builder : builder.valueCodec(codec)).interceptor(new Wrapping());
     return cluster;
   }
 

@@ -602,7 +602,6 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         counts = counting;
       }
       String key = key(position);
-      // Not before: it may have waited, and others' tokens have grown meanwhile.
       EffectContext effect =
           new EffectContext(
               context.workflowId(),
@@ -610,7 +609,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               number,
               key,
               firstPosition == position ? key : key(firstPosition),
-              context.services().ownership().token(term),
+              running.token(),
               context.services().config().node(),
               progress,
               context.workflowType(),
@@ -669,7 +668,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
     private <R extends @Nullable Object> R run(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
       return isBody
-          ? Interception.effect(context.services().config().interceptors(), effect, () -> what.run(effect))
+          ? Interception.effect(context.services(), effect, () -> what.run(effect))
           : what.run(effect);
     }
 

@@ -67,6 +67,7 @@ final class EffectSlot {
     /** Free when the body has returned; null if it has none. */
     private final Places.@Nullable Asked place;
 
+    private long token;
     private volatile boolean over;
     private boolean timedOut;
     private boolean cancelled;
@@ -89,6 +90,11 @@ final class EffectSlot {
       this.limitMs = limitMs;
       this.progress = progress;
       this.late = late;
+    }
+
+    /** Its fencing token. */
+    long token() {
+      return token;
     }
 
     /** Whether the branch goes on without it. */
@@ -184,6 +190,8 @@ final class EffectSlot {
   }
 
   private boolean begins(RunningEffect effect) {
+    // At each try, as others' tokens grow while it waits. And first: one that is read later may be the next owner's.
+    effect.token = services.ownership().token(epoch());
     if (effect.place != null && !effect.place.isCurrent()
         || !isUnderWay() && services.lease().parts(branch)
         || !services.lease().tryStart(branch, epoch())) {

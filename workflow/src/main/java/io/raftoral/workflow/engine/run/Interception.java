@@ -4,7 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.InterceptedRun;
 import io.raftoral.workflow.WorkflowInterceptor;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +26,7 @@ final class Interception {
 
   /** Runs the code of a thread of a workflow. */
   static <T extends @Nullable Object> T run(RunContext context, Callable<? extends T> code) throws Exception {
-    List<WorkflowInterceptor> interceptors = context.services().config().interceptors();
-    if (interceptors.isEmpty()) {
+    if (context.services().config().interceptors().isEmpty()) {
       return code.call();
     }
     BranchScope scope = context.branch().scope();
@@ -44,16 +42,15 @@ final class Interception {
     RunThread thread = new RunThread(context, context.branch());
     scope.intercepted = true;
     try {
-      return Interception.<T>around(interceptors, own, (each, next) -> each.run(thread, next), false);
+      return Interception.<T>around(context.services(), own, (each, next) -> each.run(thread, next), false);
     } finally {
       scope.intercepted = false;
     }
   }
 
   /** Runs the body of a side effect. */
-  static <T extends @Nullable Object> T effect(
-      List<WorkflowInterceptor> interceptors, EffectContext effect, Callable<T> body) throws Exception {
-    return around(interceptors, body, (each, next) -> each.effect(effect, next), true);
+  static <T extends @Nullable Object> T effect(RunServices services, EffectContext effect, Callable<T> body) throws Exception {
+    return around(services, body, (each, next) -> each.effect(effect, next), true);
   }
 
   /**
@@ -62,11 +59,11 @@ final class Interception {
    * @param mayPrevent whether an interceptor that throws keeps the code from being run
    */
   private static <T extends @Nullable Object> T around(
-      List<WorkflowInterceptor> interceptors, Callable<T> code, Around<T> call, boolean mayPrevent) throws Exception {
+      RunServices services, Callable<T> code, Around<T> call, boolean mayPrevent) throws Exception {
     Callable<T> next = code;
-    for (WorkflowInterceptor each : interceptors.reversed()) {
+    for (WorkflowInterceptor each : services.config().interceptors().reversed()) {
       Callable<T> inner = next;
-      next = () -> new Once<>(inner).inside(each, call, mayPrevent);
+      next = () -> new Once<>(inner).inside(services, each, call, mayPrevent);
     }
     return next.call();
   }
@@ -99,7 +96,7 @@ final class Interception {
     }
 
     @SuppressWarnings({"NullAway", "ReferenceEquality"}) // null only if T may be; the very exception that the code threw
-    T inside(WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent) throws Exception {
+    T inside(RunServices services, WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent) throws Exception {
       try {
         around.call(interceptor, this);
       } catch (Throwable failed) {
@@ -107,7 +104,7 @@ final class Interception {
           throw failed;
         }
         if (failed != thrown) {
-          LOG.warn("interceptor {} has failed; what it wraps counts all the same", interceptor, failed);
+          LOG.warn("interceptor {} has failed; what it wraps counts all the same", interceptor, services.discreet(failed));
         }
       }
       if (!called) {
