@@ -183,7 +183,7 @@ final class QueueModel {
     }
     begunMs.add(nowMs);
     for (int first = 0; first < begunMs.size(); first++) {
-      long count = begunMs.size() - first;
+      int count = begunMs.size() - first;
       long withinMs = nowMs - begunMs.get(first);
       if ((count - limits.burst()) * limits.period().toMillis() > limits.rate() * withinMs) {
         violated("the rate of " + limits + " to hold", "with " + id + ", " + count + " begin within " + withinMs + " ms");

@@ -33,7 +33,7 @@ class CarrierNeedTest {
   private long nowMs;
   private int more;
 
-  private enum Kind {
+  enum Kind {
     COMPUTES,
     HANGS,
     WAITS_PINNED
