@@ -132,11 +132,6 @@ final class OwnerHistory {
     return last == null ? 0 : last.getValue();
   }
 
-  /** Whether a run has begun before its type had slots of its own, so that every node is to have its code. */
-  boolean isForAllNodes(long run, String workflowId) {
-    return slots.getOrDefault(run, -1) == KeyLayout.slot(workflowId);
-  }
-
   /** On whose behalf outcomes of a run count now, if workflows have owners. */
   long epoch(long run) {
     return present().epochs[slots.getOrDefault(run, 0)];

@@ -411,9 +411,6 @@ public final class RandomWorkflows implements EngineSetup {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It has to go on when one is.
         }
-        if (!skills.isAble(node) && problem.contains("is not registered") && owners.isForAllNodes(chronicle.newestBegun(workflowId), workflowId)) {
-          return; // All had the code when it began, and this process has come without it.
-        }
         if (problem.contains("simulated disk")) {
           return; // Its thread has met the failure with which its node stops.
         }

@@ -48,8 +48,7 @@ final class Skills {
     return able.keySet().stream().filter(node -> !isAble(node)).toList();
   }
 
-  /** Whether a node's present process has what others may lack. */
-  boolean isAble(int node) {
+  private boolean isAble(int node) {
     return able.getOrDefault(node, true);
   }
 

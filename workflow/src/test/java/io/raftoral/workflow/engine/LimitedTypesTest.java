@@ -330,6 +330,25 @@ class LimitedTypesTest {
   }
 
   @Test
+  void noRunOfANewClusterBeginsBeforeItsTypeHasSlotsThoughAllNodesHaveItsLabel() {
+    TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
+    List.of(1, 2, 3).forEach(node -> three.node(node).labels = Set.of("gpu"));
+    three.share().open();
+    three.elect(1);
+    three.settle();
+    three.announce(1);
+    three.announce(2);
+    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", three.engine(3).views().types(), "last"));
+    three.commit();
+    three.deliver(1);
+
+    // It would go to any node later, also to one that has come back without the label.
+    assertThat(three.engine(1).requests().execute(request("early", "a"))).isCompletedExceptionally();
+    three.advance(4_000);
+    assertThat(start(three, 1, "early", "a")).isNotCompletedExceptionally();
+  }
+
+  @Test
   void whereTheLeaderActsForAllEveryMemberHasToBeSuitable() {
     TestCluster two = program.on(TestCluster.unopened(2, config -> config, program.type.withRunsOn("gpu")));
     two.node(1).labels = Set.of("gpu");

@@ -149,12 +149,16 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   @Override
   public boolean everyNode() {
+    return format >= Format.THIRD && allAskForOwners();
+  }
+
+  /** If so, the format is raised in a moment, if it has not been. */
+  private boolean allAskForOwners() {
     Map<Long, NodeTypes> said = nodes;
     List<Long> present = members;
     // One node alone has nobody to share with.
-    return format >= Format.THIRD
-        && present.size() > 1
-        && present.stream().map(said::get).allMatch(node -> node != null && node.types().contains(SHARES));
+    return present.size() > 1
+        && present.stream().map(said::get).allMatch(node -> node != null && node.format() >= Format.THIRD && node.types().contains(SHARES));
   }
 
   /** Whether every node is to have its share of the work, and some have none yet. */
@@ -294,7 +298,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
       return List.of();
     }
     boolean limited = isLimited(wanted);
-    boolean coming = limited && (owners.inForce() || everyNode());
+    boolean coming = limited && (owners.inForce() || allAskForOwners());
     return members.stream().filter(member -> lacks(nodes.get(member), wanted, limited, coming)).map(this::shown).toList();
   }
 
