@@ -1,6 +1,5 @@
 package io.raftoral.proto.log;
 
-import io.raftoral.proto.Workers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

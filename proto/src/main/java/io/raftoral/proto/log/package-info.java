@@ -1,5 +1,6 @@
 /**
- * How a node logs without waiting for whoever reads its log. For all modules that have threads of a node; depends on SLF4J alone.
+ * How a node logs, and hands other work over, without waiting for whoever takes it. For all modules that have threads of a node; depends on
+ * SLF4J alone.
  */
 @NullMarked
 package io.raftoral.proto.log;

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.proto.Workers;
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.log.Workers;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunProblem;
 import java.util.concurrent.RejectedExecutionException;

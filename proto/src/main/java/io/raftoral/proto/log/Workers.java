@@ -1,4 +1,4 @@
-package io.raftoral.proto;
+package io.raftoral.proto.log;
 
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;

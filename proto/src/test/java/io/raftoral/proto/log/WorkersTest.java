@@ -1,4 +1,4 @@
-package io.raftoral.proto;
+package io.raftoral.proto.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
