@@ -66,7 +66,7 @@
         <module>examples/services</module>
       </modules>
     </profile>
-    <!-- ./mvnw verify -Dall, as .ci/run does: also nodes of older releases, storms, projects outside of this one, the linter on tests,
+    <!-- ./mvnw verify -Dall: also nodes of older releases, storms, projects outside of this one, the linter on tests,
          Javadoc, and many seeds of what usually has few. -->
     <profile>
       <id>all</id>

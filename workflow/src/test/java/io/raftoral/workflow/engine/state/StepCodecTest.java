@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.assertj.core.api.recursive.comparison.RecursiveComparisonConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,10 @@ class StepCodecTest {
 
   /** Field 99 with the value 1. No message has it, so one that begins with it is read by protoc's classes. */
   private static final ByteString UNKNOWN_FIELD = ByteString.fromHex("980601");
+
+  /** Or each byte would be compared as an object, which takes a hundred times as long. */
+  private static final RecursiveComparisonConfiguration BYTES_AT_ONCE =
+      RecursiveComparisonConfiguration.builder().withEqualsForType(Arrays::equals, byte[].class).build();
 
   private final Random random = new Random(1);
 
@@ -100,8 +105,8 @@ class StepCodecTest {
       byte[] bytes = outcome.encode();
 
       isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
-      assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison().isEqualTo(outcome);
-      assertThat(StepCodec.outcome(ByteString.copyFrom(bytes))).usingRecursiveComparison().isEqualTo(outcome);
+      assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
+      assertThat(StepCodec.outcome(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
     }
   }
 
