@@ -1,5 +1,6 @@
 package com.example.plain;
 
+import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ public final class Main {
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(Path.of(args[0]))
+            .owners(Owners.EVERY_NODE)
             .register(Greeting.class)
             .start()) {
       System.out.println(node.client().start(Greeting::run, "greeting of " + args[1], args[1]).result());
