@@ -4,7 +4,7 @@ import { get } from '../api/client';
 import { useConnection } from '../api/live';
 import { type Loaded, useLoad } from '../api/load';
 import type { Queue, QueueList } from '../api/types';
-import { begunASecond, limitsInWords, remembered, type Sample } from '../model/queue';
+import { limitsInWords, remembered, type Sample } from '../model/queue';
 import { count, counted, rate } from '../model/text';
 import { address, type Route } from '../router';
 import { useMayAct } from '../session';
@@ -22,22 +22,20 @@ function useFollowed<T>(key: string, load: (signal: AbortSignal) => Promise<T>):
   return useLoad(key, load, now, FOLLOW_MS);
 }
 
-/** What the page has seen of each queue. */
-function useSamples(queues: Queue[] | undefined): (name: string) => Sample[] {
-  const all = useRef(new Map<string, Sample[]>());
-  const last = useRef<Queue[] | undefined>(undefined);
-  if (queues !== undefined && last.current !== queues) {
-    last.current = queues;
-    all.current = new Map(queues.map(one => [one.queue, remembered(all.current.get(one.queue) ?? [], one, Date.now())]));
+/** What the page has seen of a queue. */
+function useSamples(queue: Queue | null): Sample[] {
+  const seen = useRef<{ last: Queue | null; samples: Sample[] }>({ last: null, samples: [] });
+  const { last, samples } = seen.current;
+  if (queue !== null && queue !== last) {
+    seen.current = { last: queue, samples: remembered(queue.queue === last?.queue ? samples : [], queue) };
   }
-  return name => all.current.get(name) ?? [];
+  return seen.current.samples;
 }
 
 export function Queues(): JSX.Element {
   const list = useFollowed('queues', signal => get<QueueList>(['queues'], {}, signal));
   const mayAct = useMayAct();
   const [creating, setCreating] = useState(false);
-  const samples = useSamples(list.data?.queues);
   return (
     <main>
       <div class="title">
@@ -89,7 +87,7 @@ export function Queues(): JSX.Element {
                   <td>
                     <Places queue={queue} />
                   </td>
-                  <td class="right">{rate(begunASecond(samples(queue.queue)) ?? 0)}</td>
+                  <td class="right">{rate(queue.begunPerSecond)}</td>
                   <td class="wide muted">{limitsInWords(queue.limits)}</td>
                 </tr>
               ))}
@@ -132,11 +130,7 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
   const [open, setOpen] = useState<{ change: QueueChange | 'limits'; queue: Queue } | null>(null);
   const [at, setAt] = useState<number | null>(null);
   const queue = loaded.data;
-  const one = useRef<Queue[]>([]);
-  if (queue !== null && one.current[0] !== queue) {
-    one.current = [queue];
-  }
-  const samples = useSamples(queue === null ? undefined : one.current)(name);
+  const samples = useSamples(queue);
   if (queue === null) {
     return <main>{loaded.problem === null ? <Loading /> : <ProblemNotice problem={loaded.problem} onRetry={loaded.reload} />}</main>;
   }
@@ -181,7 +175,7 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
       <section class="rates" aria-label="Since this page was opened">
         {chart('Waiting', 'started', '', samples.map(sample => sample.waiting))}
         {chart('Have a place' + ((queue.limits.running ?? 0) > 0 ? ', of ' + count(queue.limits.running!) : ''), 'effects', '', samples.map(sample => sample.running))}
-        {chart('Begin', 'ended', 'a second', samples.map((_, i) => begunASecond(samples, i) ?? 0))}
+        {chart('Begin', 'ended', 'a second', samples.map(sample => sample.begunPerSecond))}
       </section>
       <div class="halves">
         <section>

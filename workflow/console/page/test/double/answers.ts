@@ -460,7 +460,6 @@ function batches(cluster: Cluster, call: Call, id: string, what: string): unknow
 
 function queues(cluster: Cluster, call: Call, id: string, what: string): unknown {
   if (id === '') {
-    cluster.queues.filter(one => !one.paused).forEach(one => (one.begun += Math.round(Math.random() * 90)));
     return { queues: cluster.queues };
   }
   const found = cluster.queues.find(one => one.queue === id);

@@ -326,6 +326,7 @@ export function queues(): Queue[] {
     waiting,
     running,
     begun: 48_211,
+    begunPerSecond: running === 0 ? 0 : 22.5,
     oldestAt: waiting === 0 ? null : iso(BEGIN - 95_000),
     revision: 'r1',
   });

@@ -91,7 +91,7 @@ final class DescribeQueueCommand implements Callable<Integer> {
     if (queue.waiting() > queue.waits().size()) {
       facts.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
     }
-    facts.add("begun", String.valueOf(queue.begun()));
+    facts.add("begun", queue.begun() + ", " + QueueRows.rate(queue) + " a second in the last " + Durations.text(QueueDescription.RATE_WINDOW));
     facts.add("running", String.valueOf(queue.running()));
     for (QueuePlace place : queue.places()) {
       facts.add("", who(place.effect(), place.workflowId(), place.key()) + ", since " + Times.seconds(place.since()));

@@ -54,7 +54,8 @@ final class ListQueuesCommand implements Callable<Integer> {
                 Column.number("running"),
                 Column.number("waiting"),
                 Column.text("for"),
-                new Column("begun", Fit.WHOLE, true)));
+                new Column("begun", Fit.WHOLE, true),
+                Column.number("a second")));
     for (QueueDescription queue : queues) {
       table.row(
           List.of(
@@ -64,7 +65,8 @@ final class ListQueuesCommand implements Callable<Integer> {
               Cell.of(queue.running()),
               Cell.of(queue.waiting()),
               Cell.of(QueueRows.age(queue.oldest())),
-              Cell.of(queue.begun())));
+              Cell.of(queue.begun()),
+              Cell.of(QueueRows.rate(queue))));
     }
     screen.table(table);
   }

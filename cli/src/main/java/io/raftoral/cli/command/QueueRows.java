@@ -5,6 +5,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.base.Durations;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -31,6 +32,7 @@ final class QueueRows {
         .put("waiting", queue.waiting())
         .put("running", queue.running())
         .put("begun", queue.begun())
+        .put("begunPerSecond", queue.begunPerSecond())
         .put("oldestAt", oldest == null ? null : oldest.toString())
         .put("revision", queue.revision());
   }
@@ -50,6 +52,11 @@ final class QueueRows {
   /** What it does now. */
   static String state(QueueDescription queue) {
     return queue.paused() ? queue.draining() ? "paused, drains" : "paused" : queue.draining() ? "drains" : "open";
+  }
+
+  /** How many begin in a second. */
+  static String rate(QueueDescription queue) {
+    return String.format(Locale.ROOT, "%.1f", queue.begunPerSecond());
   }
 
   /** For how long the first of those that wait has waited; empty if none does. */

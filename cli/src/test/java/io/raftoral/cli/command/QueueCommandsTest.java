@@ -80,6 +80,8 @@ class QueueCommandsTest {
     assertFails(ExitCode.REFUSED, "another run waits in the queue under the same deduplication key", with(start, "--deduplication-key", "d"));
     assertThat(run("workflow", "describe", "second")).contains("waits in queue calls");
     assertThat(run("queue", "describe", "calls")).contains("waiting   1 of at most 1000000, the first for ", "first, since ", "second of mia, since ");
+    await().until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
+    assertThat(run("queue", "describe", "calls")).containsPattern("begun +1, \\d\\.\\d a second in the last 10s");
     assertFails(ExitCode.REFUSED, "as runs wait there: let them begin, or purge it first", "queue", "delete", "calls");
     run("workflow", "terminate", "first");
     await().until(() -> json("queue", "describe", "calls").path("places").path(0).path("key").stringValue("").equals("mia"));

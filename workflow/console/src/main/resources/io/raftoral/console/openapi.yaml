@@ -1774,7 +1774,7 @@ components:
 
     Queue:
       type: object
-      required: [queue, limits, paused, draining, createdAt, waiting, running, begun, oldestAt, revision]
+      required: [queue, limits, paused, draining, createdAt, waiting, running, begun, begunPerSecond, oldestAt, revision]
       properties:
         queue: {type: string}
         limits: {$ref: "#/components/schemas/QueueLimits"}
@@ -1783,7 +1783,8 @@ components:
         createdAt: {type: string, format: date-time}
         waiting: {type: integer, format: int64}
         running: {type: integer, format: int64}
-        begun: {type: integer, format: int64, description: "Since it was created. How much it grows between two answers is the rate"}
+        begun: {type: integer, format: int64, description: "Since it was created"}
+        begunPerSecond: {type: number, description: "Over the last ten seconds"}
         oldestAt: {type: [string, "null"], format: date-time, description: "Since when the one waits that waits for longest"}
         revision: {type: string, description: "Stands for its limits, and whether it is paused or drains, to change only that"}
         places: {type: array, items: {$ref: "#/components/schemas/QueuePlace"}, description: "At most 100. Not in lists"}

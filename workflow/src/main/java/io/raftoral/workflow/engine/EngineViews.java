@@ -138,7 +138,7 @@ public final class EngineViews {
     if (name.isEmpty()) {
       return new Answer.Queues(queues());
     }
-    QueueDescription found = reader.queue(name);
+    QueueDescription found = reader.queue(name, clock.nowMs());
     return found == null
         ? new Answer.Refused(Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.noQueue(name).getMessage()))
         : new Answer.Queues(List.of(found));
@@ -445,7 +445,7 @@ public final class EngineViews {
 
   /** All queues, by name. */
   public List<QueueDescription> queues() {
-    return reader.queues();
+    return reader.queues(clock.nowMs());
   }
 
   private Runs boundRuns() {

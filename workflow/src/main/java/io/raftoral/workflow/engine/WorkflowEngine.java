@@ -403,6 +403,7 @@ public final class WorkflowEngine implements StateMachine {
       tell(event);
     }
     applier.revisions(bound::revised);
+    bound.appliedAll();
     durability.written(applier.applied().index(), bytes);
     if (applier.hasChangedGroup()) {
       if (roster.revision() != applier.roster().revision()) {
@@ -564,7 +565,7 @@ public final class WorkflowEngine implements StateMachine {
     moving().ownership.restored(applier.applied().index(), applier.applied().term());
     moving().scheduler.activate();
     queuesRestored();
-    reader.queues().forEach(queue -> latencies.queueSeen(queue.name()));
+    reader.queues(clock.nowMs()).forEach(queue -> latencies.queueSeen(queue.name()));
     requests.restored();
     waits.restored();
     index.replaced();

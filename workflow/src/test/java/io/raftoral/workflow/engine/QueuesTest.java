@@ -152,6 +152,25 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  void aQueueSaysHowManyBeginASecondWhateverHappensToNodesAndThatFallsWhenNothingHappens() {
+    for (Trouble trouble : Trouble.values()) {
+      TestCluster three = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
+      startAll(three, names("w", 1, 200));
+      three.advance(4_000);
+      assertThat(queue(three).begunPerSecond()).as("while it is younger than the window").isBetween(3.0, 5.0);
+      make(trouble, three);
+      three.advance(12_000);
+      assertThat(queue(three).begunPerSecond()).as("%s", trouble).isEqualTo(4.0);
+      change(three, Kind.PAUSE);
+      three.advance(5_000);
+      assertThat(queue(three).begunPerSecond()).isBetween(1.5, 2.5);
+      three.advance(6_000);
+      assertThat(queue(three).begunPerSecond()).isZero();
+      alike(three);
+    }
+  }
+
+  @Test
   void runsOfOneKeyFollowOneAnotherAndKeysTakeTurns() {
     TestCluster three = cluster(QueueLimits.atMost(2).withRunningPerKey(1));
     for (String id : names("a", 1, 5)) {

@@ -122,11 +122,11 @@ public enum PlantedBug {
   PRIORITY_IGNORED("every place goes to the oldest turn", new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
   PRIORITY_STARVES("no place goes to the oldest turn", new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
   KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "begin", "endTurn", 0)),
-  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "refusal", "get", 1, 0)),
+  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "refusalOf", "get", 0, 0)),
   DEDUPLICATION_KEY_KEPT("a deduplication key stays taken when its run has begun", new Skips(Names.QUEUE_STATE, "forgetDuplicate")),
   // No queue is touched at the two places where these read that instead.
   PAUSE_IGNORED("runs begin while their queue is paused", new ReadsOtherField(Names.QUEUE_STATE, "move", "paused", "isTouched")),
-  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "refusal", "draining", "isTouched")),
+  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "refusalOf", "draining", "isTouched")),
   PURGE_IGNORED("runs that were purged go on waiting", new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
   PLACE_NOT_AWAITED(
       "a side effect runs before it has a place of its queue", new Returns(Names.RUN + "Places$Asked", "isGiven", 1),

@@ -40,6 +40,7 @@ final class QueueMessages {
               .setWaiting(queue.waiting())
               .setRunning(queue.running())
               .setBegun(queue.begun())
+              .setBegunPerSecond(queue.begunPerSecond())
               .setRevision(queue.revision());
       Instant oldest = queue.oldest();
       if (oldest != null) {
@@ -82,6 +83,7 @@ final class QueueMessages {
               queue.getWaiting(),
               queue.getRunning(),
               queue.getBegun(),
+              queue.getBegunPerSecond(),
               queue.hasOldestMs() ? Instant.ofEpochMilli(queue.getOldestMs()) : null,
               queue.getPlacesList().stream()
                   .map(

@@ -244,7 +244,7 @@ class ClientCodecTest {
         new Answer.Queues(
             List.of(
                 new QueueDescription(
-                    "q", QueueLimits.NONE, true, false, Instant.ofEpochMilli(1), 2, 3, 4, Instant.ofEpochMilli(5),
+                    "q", QueueLimits.NONE, true, false, Instant.ofEpochMilli(1), 2, 3, 4, 0.5, Instant.ofEpochMilli(5),
                     List.of(new QueuePlace("w", 6, "e", "k", Instant.ofEpochMilli(7))),
                     List.of(new QueueWait("v", 8, "f", "l", 9, Instant.ofEpochMilli(10))), "1-2"))),
         new Answer.Schedules(List.of(SCHEDULE)),

@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.state.Applied;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.CommandCodec;
+import io.raftoral.workflow.engine.state.Lending;
 import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.engine.state.StateReader;
@@ -69,6 +70,9 @@ public final class Places implements Lingering.Sender {
 
   /** Places whose bodies have returned. The group hears of them with the next question or outcome, or in a moment. */
   private final Queue<Long> returned = new ConcurrentLinkedQueue<>();
+
+  /** What the entries that are applied just now mean here. The apply thread's own. */
+  private final List<Applied> news = new ArrayList<>();
 
   // Guarded by the lock; what is volatile is also read without the lock.
 
@@ -605,77 +609,96 @@ public final class Places implements Lingering.Sender {
 
   // ---------------------------------------------------------------------------------------- the apply thread
 
-  /** What became of something that was asked for. */
-  void applied(Applied.PlaceGiven answer) {
-    if (!answer.holder().equals(self)) {
+  /** Notes what the group says of a process. */
+  void hear(Holder holder, Applied event) {
+    if (holder.equals(self)) {
+      hear(event);
+    }
+  }
+
+  /** Notes what the group says to all. */
+  void hear(Applied event) {
+    news.add(event);
+    if (event instanceof Applied.LendingChanged changed && changed.lending() == Lending.NOT) {
+      // A run that the next entry wakes must not find a place that is still lent.
+      heed();
+    }
+  }
+
+  /**
+   * Acts on what was heard, in order. Runs are woken when all is done: one that took the processor of this thread meanwhile would find the
+   * lock held.
+   */
+  void heed() {
+    if (news.isEmpty()) {
       return;
     }
-    Asked place;
+    List<Asked> woken = new ArrayList<>(news.size());
     try (ShortLock _ = lock.hold()) {
-      place = asked.get(answer.number());
-      if (place == null && answer.given()) {
-        giveBack(answer.number());
+      for (Applied event : news) {
+        switch (event) {
+          case Applied.PlaceGiven answer -> answered(answer, woken);
+          case Applied.HolderSeen seen -> seen(seen, woken);
+          case Applied.PlacesLost _ -> lost();
+          // Others wait for places that may have been lent, or do not any more.
+          case Applied.LendingChanged changed -> lent.changed(changed.queue(), changed.lending());
+          default -> throw new IllegalStateException(event + " says nothing of places");
+        }
       }
-      if (place != null && !answer.given() && !place.given) {
-        refused(place, "it is not there, is full, or takes no more");
-      }
-      if (place == null || !answer.given()) {
-        return;
-      }
-      place.given = true;
+    }
+    news.clear();
+    woken.forEach(place -> place.wake.run());
+  }
+
+  private void answered(Applied.PlaceGiven answer, List<Asked> woken) {
+    Asked place = asked.get(answer.number());
+    if (place == null && answer.given()) {
+      giveBack(answer.number());
+    }
+    if (place != null && !answer.given() && !place.given) {
+      refused(place, "it is not there, is full, or takes no more");
+    }
+    if (place == null || !answer.given()) {
+      return;
+    }
+    place.given = true;
+    if (place.entry.key().isEmpty()) {
       lent.given(place.entry, place.number, answer.lending());
-      if (place.question == Question.INHERITED) {
-        lent.givenTo(place.number, place.run, place.effect);
-      }
-      if (place.entry.key().isEmpty()) {
-        sweepLater();
-      }
-      if (place.maySleep && left.getOrDefault(place.run.run(), List.of()).contains(place)) {
-        // Its run was woken in this moment.
-        place.keepForAWhile();
-      }
+      sweepLater();
     }
-    place.wake.run();
+    if (place.question == Question.INHERITED) {
+      lent.givenTo(place.number, place.run, place.effect);
+    }
+    if (place.maySleep && left.getOrDefault(place.run.run(), List.of()).contains(place)) {
+      // Its run was woken in this moment.
+      place.keepForAWhile();
+    }
+    woken.add(place);
   }
 
-  /** Others wait for places that may have been lent, or do not any more. */
-  void applied(Applied.LendingChanged changed) {
-    try (ShortLock _ = lock.hold()) {
-      lent.changed(changed.queue(), changed.lending());
-    }
-  }
-
-  /** The group has heard a process. */
-  void applied(Applied.HolderSeen seen) {
-    if (!seen.holder().equals(self) || seen.keptMs() == Long.MAX_VALUE) {
+  /** The group has heard this process. */
+  private void seen(Applied.HolderSeen seen, List<Asked> woken) {
+    if (seen.keptMs() == Long.MAX_VALUE) {
       return;
     }
-    List<Asked> held = List.of();
-    try (ShortLock _ = lock.hold()) {
-      boolean before = isHeard();
-      heardMs = seen.silentMs() - seen.keptMs();
-      boolean sooner = seen.keptMs() < silenceMs;
-      silenceMs = seen.keptMs();
-      if (!before) {
-        held = asked.values().stream().filter(place -> place.given && !place.begun).toList();
-      }
-      if (sooner && keeping != null) {
-        keeping.cancel();
-        keeping = null;
-        keepLater();
-      }
+    boolean before = isHeard();
+    heardMs = seen.silentMs() - seen.keptMs();
+    boolean sooner = seen.keptMs() < silenceMs;
+    silenceMs = seen.keptMs();
+    if (!before) {
+      asked.values().stream().filter(place -> place.given && !place.begun).forEach(woken::add);
     }
-    held.forEach(place -> place.wake.run());
+    if (sooner && keeping != null) {
+      keeping.cancel();
+      keeping = null;
+      keepLater();
+    }
   }
 
   /** The group has taken places of this process: who has not begun has to ask again. What runs goes on. */
-  void applied(Applied.PlacesLost lost) {
-    if (lost.holder().equals(self)) {
-      try (ShortLock _ = lock.hold()) {
-        lent.endAll();
-        asked.values().stream().filter(place -> !place.begun).toList().forEach(this::askAgain);
-      }
-    }
+  private void lost() {
+    lent.endAll();
+    asked.values().stream().filter(place -> !place.begun).toList().forEach(this::askAgain);
   }
 
   /**
@@ -692,7 +715,8 @@ public final class Places implements Lingering.Sender {
       asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
     }
     // In between: being heard would let an effect begin in a place that is lost, and a new place may be lost sooner than those before.
-    reader.placeHolders((holder, seenMs, keptMs) -> applied(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs)));
+    reader.placeHolders((holder, seenMs, keptMs) -> hear(holder, new Applied.HolderSeen(holder, seenMs + keptMs, keptMs)));
+    heed();
     List<Asked> given = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
       known.forEach(

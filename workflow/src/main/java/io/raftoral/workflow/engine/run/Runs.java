@@ -231,10 +231,10 @@ public final class Runs {
       case Applied.Rescheduled rescheduled -> {}
       case Applied.Answered answered -> {}
       case Applied.QueueDue due -> {}
-      case Applied.HolderSeen seen -> services.places().applied(seen);
-      case Applied.PlaceGiven given -> services.places().applied(given);
-      case Applied.LendingChanged changed -> services.places().applied(changed);
-      case Applied.PlacesLost lost -> services.places().applied(lost);
+      case Applied.HolderSeen seen -> services.places().hear(seen.holder(), seen);
+      case Applied.PlaceGiven given -> services.places().hear(given.holder(), given);
+      case Applied.PlacesLost lost -> services.places().hear(lost.holder(), lost);
+      case Applied.LendingChanged changed -> services.places().hear(changed);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());
         RunHost host = forget(ended.info().run());
@@ -243,6 +243,11 @@ public final class Runs {
         }
       }
     }
+  }
+
+  /** All that follows from the last entries was {@linkplain #applied told}. */
+  public void appliedAll() {
+    services.places().heed();
   }
 
   /** What was applied last has changed a run, which has this revision now. */

@@ -5,74 +5,113 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A place that a process has asked for, for one of its side effects.
- *
- * @param number counts what the process has asked for
+ * A place that a process has asked for, for one of its side effects, as the applier has it in memory. The store has two records of it:
+ * the question with its process, and while it is taken, what its queue shows. What each field means stands with {@code AskedPlace} and
+ * {@code QueuePlace} in {@code workflow.proto}. Whoever changes it {@linkplain EffectPlaces#changed says so}.
  */
-record EffectPlace(Holder holder, long number) {
-  /** The one that a queue means with these bytes. */
-  static EffectPlace of(byte[] ref) {
-    ByteBuffer in = ByteBuffer.wrap(ref);
-    return new EffectPlace(new Holder(in.getLong(), in.getLong()), in.getLong());
+final class EffectPlace {
+  final Holder holder;
+
+  /** Counts what the process has asked for. */
+  final long number;
+
+  final QueueEntry entry;
+  private final long sinceMs;
+  Command.Ref run;
+  String effect;
+  long ticket;
+  boolean given;
+  boolean sleeps;
+  long passes;
+
+  /** The queue that counts it as taken; null while it waits. One that was deleted counts nothing. */
+  @Nullable LiveQueue takenIn;
+
+  /** Who has it, and since when. */
+  private Command.Ref takenBy;
+
+  private String takenFor;
+  private long takenMs;
+
+  // What EffectPlaces knows of its records.
+
+  boolean isChanged;
+  boolean isQuestionWritten;
+  boolean isTakenWritten;
+
+  EffectPlace(Holder holder, long number, QueueEntry entry, Command.Ref run, String effect, long sinceMs) {
+    this.holder = holder;
+    this.number = number;
+    this.entry = entry;
+    this.run = run;
+    this.effect = effect;
+    this.sinceMs = sinceMs;
+    takenBy = run;
+    takenFor = effect;
   }
 
-  /** As a queue refers to it. */
+  /** An effect has it from now on. */
+  void take(LiveQueue queue, Command.Ref by, String name, long nowMs) {
+    takenIn = queue;
+    takenBy = by;
+    takenFor = name;
+    takenMs = nowMs;
+  }
+
+  // ------------------------------------------------------------------------------- as a queue refers to it
+
   byte[] ref() {
     return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
   }
 
-  /** What its process has of it. What each field means stands with {@code AskedPlace} in {@code workflow.proto}. */
-  record Question(QueueEntry entry, Command.Ref run, String effect, long sinceMs, long ticket, boolean given, boolean sleeps, long passes) {
-    static Question decode(byte[] stored) {
-      WorkflowProto.AskedPlace in = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
-      return new Question(
-          QueueCodec.decode(in.getEntry()), Stored.ref(in.getRun()), in.getEffect(), in.getSinceMs(), in.getTicket(), in.getGiven(),
-          in.getSleeps(), in.getPasses());
-    }
-
-    byte[] encode() {
-      return WorkflowProto.AskedPlace.newBuilder()
-          .setEntry(QueueCodec.encode(entry))
-          .setRun(Stored.ref(run))
-          .setEffect(effect)
-          .setSinceMs(sinceMs)
-          .setTicket(ticket)
-          .setGiven(given)
-          .setSleeps(sleeps)
-          .setPasses(passes)
-          .build()
-          .toByteArray();
-    }
-
-    Question answered() {
-      return new Question(entry, run, effect, sinceMs, ticket, true, sleeps, passes);
-    }
-
-    /** This run sleeps until it is answered. */
-    Question awaitedBy(Command.Ref sleeper) {
-      return new Question(entry, sleeper, effect, sinceMs, ticket, given, true, passes);
-    }
-
-    Question inheritedBy(Command.Ref heir, String heirsEffect) {
-      return new Question(entry, heir, heirsEffect, sinceMs, ticket, given, sleeps, passes);
-    }
-
-    Question passedOn(long times) {
-      return new Question(entry, run, effect, sinceMs, ticket, given, sleeps, times);
-    }
+  static Holder holder(byte[] ref) {
+    ByteBuffer in = ByteBuffer.wrap(ref);
+    return new Holder(in.getLong(), in.getLong());
   }
 
-  /** What its queue shows of it while it is taken: {@code QueuePlace} in {@code workflow.proto}. */
-  record Taken(Command.Ref run, String effect, String key, long sinceMs) {
-    static Taken decode(byte[] stored) {
-      WorkflowProto.QueuePlace in = Stored.parse(WorkflowProto.QueuePlace.parser(), stored);
-      return new Taken(Stored.ref(in.getRun()), in.getEffect(), in.getKey(), in.getSinceMs());
-    }
+  // ------------------------------------------------------------------------------------------ its records
 
-    byte[] encode() {
-      return WorkflowProto.QueuePlace.newBuilder().setRun(Stored.ref(run)).setKey(key).setSinceMs(sinceMs).setEffect(effect).build().toByteArray();
-    }
+  static EffectPlace decodeQuestion(Holder holder, long number, byte[] stored) {
+    WorkflowProto.AskedPlace in = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
+    EffectPlace place = new EffectPlace(holder, number, QueueCodec.decode(in.getEntry()), Stored.ref(in.getRun()), in.getEffect(), in.getSinceMs());
+    place.ticket = in.getTicket();
+    place.given = in.getGiven();
+    place.sleeps = in.getSleeps();
+    place.passes = in.getPasses();
+    place.isQuestionWritten = true;
+    return place;
+  }
+
+  byte[] encodeQuestion() {
+    return WorkflowProto.AskedPlace.newBuilder()
+        .setEntry(QueueCodec.encode(entry))
+        .setRun(Stored.ref(run))
+        .setEffect(effect)
+        .setSinceMs(sinceMs)
+        .setTicket(ticket)
+        .setGiven(given)
+        .setSleeps(sleeps)
+        .setPasses(passes)
+        .build()
+        .toByteArray();
+  }
+
+  void decodeTaken(LiveQueue queue, byte[] stored) {
+    WorkflowProto.QueuePlace in = Stored.parse(WorkflowProto.QueuePlace.parser(), stored);
+    take(queue, Stored.ref(in.getRun()), in.getEffect(), in.getSinceMs());
+    isTakenWritten = true;
+  }
+
+  byte[] encodeTaken() {
+    return WorkflowProto.QueuePlace.newBuilder()
+        .setRun(Stored.ref(takenBy))
+        .setKey(entry.key())
+        .setSinceMs(takenMs)
+        .setEffect(takenFor)
+        .build()
+        .toByteArray();
   }
 }

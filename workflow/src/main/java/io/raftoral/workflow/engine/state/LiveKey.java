@@ -27,6 +27,9 @@ final class LiveKey {
   /** Whether the writer was given it under that. */
   boolean isWritten;
 
+  /** Whether the present batch has changed it. */
+  boolean isChanged;
+
   /** Those that wait with one priority. */
   static final class Line {
     final int priority;

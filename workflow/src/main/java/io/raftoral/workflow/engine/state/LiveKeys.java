@@ -39,7 +39,7 @@ final class LiveKeys {
   LiveKey get(LiveQueue queue, String name) {
     LiveKey key = queue.numberedKeys.get(name);
     if (key == null && queue.namedKeys > 0) {
-      key = queue.changedKeys.get(name);
+      key = queue.changedNamedKeys.get(name);
       byte[] stored = key == null ? writer.get(queue.keys.key(name)) : null;
       key = stored == null ? key : LiveKey.decode(name, LiveKey.NAMED, Stored.parse(QueueKey.parser(), stored));
     }
@@ -55,7 +55,13 @@ final class LiveKeys {
     if (key.number == LiveKey.NOWHERE) {
       add(queue, key);
     }
-    queue.changedKeys.put(key.name, key);
+    if (key.number == LiveKey.NAMED) {
+      queue.changedNamedKeys.put(key.name, key);
+    }
+    if (!key.isChanged) {
+      key.isChanged = true;
+      queue.changedKeys.add(key);
+    }
   }
 
   private void add(LiveQueue queue, LiveKey key) {
@@ -76,6 +82,7 @@ final class LiveKeys {
   void remove(LiveQueue queue, LiveKey key) {
     if (key.number == LiveKey.NAMED) {
       queue.namedKeys--;
+      queue.changedNamedKeys.remove(key.name);
     } else if (key.number != LiveKey.NOWHERE) {
       numbered--;
       queue.numberedKeys.remove(key.name);
@@ -85,21 +92,22 @@ final class LiveKeys {
     }
     key.isWritten = false;
     key.number = LiveKey.NOWHERE;
-    queue.changedKeys.remove(key.name);
   }
 
   /** Writes what the batch has changed: a busy key changes with every run, and is written once. */
   void write(LiveQueue queue) {
-    for (LiveKey key : queue.changedKeys.values()) {
-      key.isWritten = true;
+    for (LiveKey key : queue.changedKeys) {
+      key.isChanged = false;
+      key.isWritten = key.number != LiveKey.NOWHERE;
       if (key.number == LiveKey.NAMED) {
         byte[] named = queue.keys.key(key.name);
         writer.put(named, key.encode().build().toByteArray());
         writer.keep(named);
-      } else {
+      } else if (key.isWritten) {
         writer.put(queue.keys.key(key.number), key.encode().setName(key.name).build().toByteArray());
       }
     }
     queue.changedKeys.clear();
+    queue.changedNamedKeys.clear();
   }
 }

@@ -5,6 +5,8 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.wire.QueueCodec;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,6 +34,7 @@ final class LiveQueue {
   long waitingEffects;
   long running;
   long begun;
+  private RecentStarts recent = new RecentStarts();
   private long tickets;
   private long turns;
   private long keyNumbers;
@@ -42,10 +45,25 @@ final class LiveQueue {
   private long changes;
   private long steady;
   private final int[] ready = new int[QueueEntry.LAST + 1];
+  private long allReady;
   long dueMs = NEVER;
 
   /** Whether the present command has changed it, and it has yet to be looked at. */
   boolean isTouched;
+
+  /** Whether the present batch has changed it. */
+  boolean isChanged;
+
+  /** One that is made anew under its name is another one. */
+  boolean isDeleted;
+
+  /** Which side effects wait under tickets. Those of runs go right to their pages, where others look whether a run waits. */
+  final YoungRecords<byte[]> youngTickets;
+
+  final YoungRecords<Turn> youngTurns;
+
+  /** Of which key and priority a line is that has a turn. */
+  record Turn(String key, int priority) {}
 
   /** How its places were lent after the last command. */
   Lending lent = Lending.NOT;
@@ -68,8 +86,10 @@ final class LiveQueue {
   /** Its keys that {@linkplain LiveKeys have numbers}, by name. */
   final Map<String, LiveKey> numberedKeys = new HashMap<>();
 
-  /** Keys that the present batch has changed, by name. */
-  final Map<String, LiveKey> changedKeys = new LinkedHashMap<>();
+  /** Keys that the present batch has changed; and those of them without a number, by name. */
+  final List<LiveKey> changedKeys = new ArrayList<>();
+
+  final Map<String, LiveKey> changedNamedKeys = new HashMap<>();
 
   /** Of each priority, the turns before this one are over or known. */
   private final long[] turnsFrom = new long[QueueEntry.LAST + 1];
@@ -80,6 +100,8 @@ final class LiveQueue {
     this.keys = keys;
     this.limits = limits;
     this.createdMs = createdMs;
+    youngTickets = new YoungRecords<>((ticket, _) -> keys.ticket(ticket), ref -> ref);
+    youngTurns = new YoungRecords<>((number, turn) -> keys.turn(turn.priority, number), turn -> turn.key.getBytes(StandardCharsets.UTF_8));
   }
 
   static LiveQueue decode(WorkflowProto.Queue in, QueueKeys keys) {
@@ -91,6 +113,7 @@ final class LiveQueue {
     queue.waitingEffects = in.getWaitingEffects();
     queue.running = in.getRunning();
     queue.begun = in.getBegun();
+    queue.recent = RecentStarts.decode(in);
     queue.tickets = in.getTickets();
     queue.turns = in.getTurns();
     queue.keyNumbers = in.getKeyNumbers();
@@ -102,6 +125,7 @@ final class LiveQueue {
     queue.steady = in.getSteady();
     for (int priority = 0; priority < in.getReadyCount(); priority++) {
       queue.ready[priority] = in.getReady(priority);
+      queue.allReady += in.getReady(priority);
     }
     queue.dueMs = in.hasDueMs() ? in.getDueMs() : NEVER;
     queue.lent = queue.lending();
@@ -132,6 +156,7 @@ final class LiveQueue {
     for (int count : ready) {
       out.addReady(count);
     }
+    recent.encode(out);
     if (declared != null) {
       out.setDeclared(QueueCodec.encode(declared));
     }
@@ -190,7 +215,7 @@ final class LiveQueue {
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
       return Lending.NOT;
     }
-    return waiting == 0 ? Lending.FREELY : allReady() == 1 ? Lending.TO_A_PARTY : Lending.BRIEFLY;
+    return waiting == 0 ? Lending.FREELY : allReady == 1 ? Lending.TO_A_PARTY : Lending.BRIEFLY;
   }
 
   /** Whether one more may begin now, if its key lets it. */
@@ -211,7 +236,9 @@ final class LiveQueue {
   /** So many more side effects of a key have places. */
   void countEffects(String key, int more) {
     effects += more;
-    effectsByKey.merge(key, more, (before, added) -> before + added == 0 ? null : before + added);
+    if (!key.isEmpty()) {
+      effectsByKey.merge(key, more, (before, added) -> before + added == 0 ? null : before + added);
+    }
   }
 
   /** Whether any run has a place. */
@@ -227,9 +254,15 @@ final class LiveQueue {
     return limits.rate() == 0 ? 0 : Math.ceilDiv(steady - (limits.burst() - 1) * limits.period().toMillis(), (long) limits.rate());
   }
 
+  /** So many more have begun. */
+  void count(long more, long nowMs) {
+    begun += more;
+    recent.add(more, nowMs);
+  }
+
   /** A run begins. */
   void begins(long nowMs) {
-    begun++;
+    count(1, nowMs);
     running++;
     if (limits.rate() > 0) {
       steady = Math.max(steady, nowMs * limits.rate()) + limits.period().toMillis();
@@ -269,6 +302,7 @@ final class LiveQueue {
       var _ = learn(priority, turn, key);
     }
     ready[priority]++;
+    allReady++;
     return turn;
   }
 
@@ -276,6 +310,7 @@ final class LiveQueue {
   void removeTurn(int priority, long turn) {
     firstTurns.get(priority).remove(turn);
     ready[priority]--;
+    allReady--;
   }
 
   /** The first turn of a priority, with the key whose it is; null if it has none, or that is not known. */
@@ -295,20 +330,12 @@ final class LiveQueue {
 
   /** Whether any line waits for nothing but a place. */
   boolean hasTurns() {
-    return allReady() > 0;
+    return allReady > 0;
   }
 
   /** False if no line waits because its key has as many places as it may. */
   boolean hasLinesWithoutTurns() {
-    return waiting > allReady();
-  }
-
-  private long allReady() {
-    long all = 0;
-    for (int count : ready) {
-      all += count;
-    }
-    return all;
+    return waiting > allReady;
   }
 
   int ready(int priority) {

@@ -2,10 +2,10 @@ package io.raftoral.workflow.engine.state;
 
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.wire.Holder;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,14 +13,15 @@ import org.jspecify.annotations.Nullable;
  * in memory, and each is written once a batch.
  */
 final class PlaceHolders {
-  private static final long UNKNOWN = -1;
-
   private final StateWriter writer;
+  private final QueueState queues;
   private final Map<Holder, Held> all = new HashMap<>();
-  private final Set<Holder> changed = new LinkedHashSet<>();
+  private final List<Held> changed = new ArrayList<>();
 
   /** What each number means stands with {@code PlaceHolder} in {@code workflow.proto}. */
   static final class Held {
+    final Holder holder;
+    final EffectPlaces places;
     private long asked;
     private long seenMs;
     private long keptMs = LiveQueue.NEVER;
@@ -28,8 +29,12 @@ final class PlaceHolders {
     /** Whether this node was told the two times. */
     private boolean told;
 
-    /** It has no place with a higher number. */
-    private long highest;
+    private boolean isChanged;
+
+    private Held(Holder holder, EffectPlaces places) {
+      this.holder = holder;
+      this.places = places;
+    }
 
     long seenMs() {
       return seenMs;
@@ -40,8 +45,9 @@ final class PlaceHolders {
     }
   }
 
-  PlaceHolders(StateWriter writer) {
+  PlaceHolders(StateWriter writer, QueueState queues) {
     this.writer = writer;
+    this.queues = queues;
   }
 
   /** Reads them again. */
@@ -51,12 +57,10 @@ final class PlaceHolders {
         writer.keys.placeHolders(),
         (key, value) -> {
           WorkflowProto.PlaceHolder stored = Stored.parse(WorkflowProto.PlaceHolder.parser(), value);
-          Held held = new Held();
+          Held held = add(KeyLayout.holder(key), false);
           held.asked = stored.getAsked();
           held.seenMs = stored.getSeenMs();
           held.keptMs = stored.getKeptMs();
-          held.highest = UNKNOWN;
-          all.put(KeyLayout.holder(key), held);
         });
   }
 
@@ -65,17 +69,15 @@ final class PlaceHolders {
     return all.get(holder);
   }
 
-  /** A number above which a process has no places. It spares looking for a question that is new, as nearly all are. */
-  long highest(Holder holder) {
-    Held held = all.get(holder);
-    if (held == null) {
-      return 0;
-    }
-    if (held.highest == UNKNOWN) {
-      held.highest = 0;
-      writer.each(writer.keys.placesAskedBy(holder), (key, value) -> held.highest = Math.max(held.highest, QueueKeys.number(key)));
-    }
-    return held.highest;
+  /** One that had none, and is about to {@linkplain #asked ask}. */
+  Held add(Holder holder) {
+    return add(holder, true);
+  }
+
+  private Held add(Holder holder, boolean isNew) {
+    Held held = new Held(holder, new EffectPlaces(writer, queues, holder, isNew));
+    all.put(holder, held);
+    return held;
   }
 
   /**
@@ -83,55 +85,53 @@ final class PlaceHolders {
    *
    * @param keptMs how long it may say nothing because of that
    */
-  void asked(Holder holder, long number, long keptMs) {
-    long highest = Math.max(highest(holder), number);
-    Held held = all.computeIfAbsent(holder, _ -> new Held());
-    held.highest = highest;
-    set(holder, held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs));
+  void asked(Held held, long keptMs) {
+    set(held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs));
   }
 
-  /** A process that has places is there, and has so many fewer. */
-  void seen(Holder holder, int fewer) {
-    Held held = all.get(holder);
-    if (held == null) {
-      throw new IllegalStateException(holder + " has places of queues, and is not known");
-    }
-    set(holder, held, held.asked - fewer, writer.clockMs(), held.keptMs);
+  /** A process that has places is there, and has so many fewer. Returns whether it has any left. */
+  boolean seen(Held held, int fewer) {
+    return set(held, held.asked - fewer, writer.clockMs(), held.keptMs);
   }
 
   /** Of a process that has said nothing, so many are left. */
-  void left(Holder holder, Held held, long asked, long keptMs) {
+  void left(Held held, long asked, long keptMs) {
     held.told = false;
-    set(holder, held, asked, held.seenMs, keptMs);
+    set(held, asked, held.seenMs, keptMs);
   }
 
-  private void set(Holder holder, Held held, long asked, long seenMs, long keptMs) {
-    changed.add(holder);
+  private boolean set(Held held, long asked, long seenMs, long keptMs) {
+    if (!held.isChanged) {
+      held.isChanged = true;
+      changed.add(held);
+    }
+    held.asked = asked;
     if (asked == 0) {
-      all.remove(holder);
-      writer.events.add(new Applied.HolderSeen(holder, LiveQueue.NEVER, LiveQueue.NEVER));
-      return;
+      all.remove(held.holder);
+      writer.events.add(new Applied.HolderSeen(held.holder, LiveQueue.NEVER, LiveQueue.NEVER));
+      return false;
     }
     if (!held.told || held.seenMs != seenMs || held.keptMs != keptMs) {
-      writer.events.add(new Applied.HolderSeen(holder, seenMs + keptMs, keptMs));
+      writer.events.add(new Applied.HolderSeen(held.holder, seenMs + keptMs, keptMs));
     }
     held.told = true;
-    held.asked = asked;
     held.seenMs = seenMs;
     held.keptMs = keptMs;
+    return true;
   }
 
-  /** Writes what the batch has changed. */
+  /** Writes what the batch has changed. Of a process that has gone and come again, the later one comes last. */
   void write() {
-    for (Holder holder : changed) {
-      Held held = all.get(holder);
-      byte[] key = writer.keys.placesOf(holder);
-      if (held == null) {
+    for (Held held : changed) {
+      held.isChanged = false;
+      byte[] key = writer.keys.placesOf(held.holder);
+      if (held.asked == 0) {
         writer.delete(key);
       } else {
         writer.put(key, WorkflowProto.PlaceHolder.newBuilder().setAsked(held.asked).setSeenMs(held.seenMs).setKeptMs(held.keptMs).build().toByteArray());
       }
     }
     changed.clear();
+    all.values().forEach(held -> held.places.endOfBatch());
   }
 }

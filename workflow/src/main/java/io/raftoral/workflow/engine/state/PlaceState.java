@@ -1,11 +1,11 @@
 package io.raftoral.workflow.engine.state;
 
 import io.raftoral.workflow.QueueEntry;
-import io.raftoral.workflow.engine.state.EffectPlace.Question;
-import io.raftoral.workflow.engine.state.EffectPlace.Taken;
+import io.raftoral.workflow.engine.state.PlaceHolders.Held;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Places of queues that side effects ask for before they run. They belong to the process in which the effect runs, and not to its
@@ -18,18 +18,12 @@ final class PlaceState {
   private final QueueState queues;
   private final QueueLines lines;
   private final PlaceHolders holders;
-  private final YoungRecords<EffectPlace, Question> questions;
-  private final YoungRecords<InQueue, Taken> taken;
-
-  private record InQueue(LiveQueue queue, EffectPlace place) {}
 
   PlaceState(StateWriter writer, QueueState queues, QueueLines lines) {
     this.writer = writer;
     this.queues = queues;
     this.lines = lines;
-    holders = new PlaceHolders(writer);
-    questions = new YoungRecords<>(writer, this::key, Question::encode, Question::decode);
-    taken = new YoungRecords<>(writer, in -> in.queue.keys.place(in.place.ref()), Taken::encode, Taken::decode);
+    holders = new PlaceHolders(writer, queues);
   }
 
   /**
@@ -53,8 +47,9 @@ final class PlaceState {
   // ------------------------------------------------------------------------------------------- processes
 
   void keep(Command.KeepPlaces k) {
-    if (holders.find(k.holder()) != null) {
-      holders.seen(k.holder(), 0);
+    Held held = holders.find(k.holder());
+    if (held != null) {
+      holders.seen(held, 0);
     } else {
       writer.events.add(new Applied.PlacesLost(k.holder()));
     }
@@ -66,7 +61,7 @@ final class PlaceState {
 
   /** A process has said nothing for long, unless it has since. */
   private void lose(Holder holder) {
-    PlaceHolders.Held held = holders.find(holder);
+    Held held = holders.find(holder);
     if (held == null) {
       return;
     }
@@ -74,24 +69,23 @@ final class PlaceState {
     if (silentMs < held.keptMs()) {
       return;
     }
-    List<byte[]> lost = new ArrayList<>();
+    List<Long> lost = new ArrayList<>();
     long[] left = {0, LiveQueue.NEVER};
     writer.each(
         writer.keys.placesAskedBy(holder),
-        (place, value) -> {
-          LiveQueue queue = queues.find(Question.decode(value).entry().queue());
+        (key, value) -> {
+          long number = QueueKeys.number(key);
+          LiveQueue queue = queues.find(EffectPlace.decodeQuestion(holder, number, value).entry.queue());
           long keptMs = queue == null ? 0 : silenceMs(queue);
           if (silentMs >= keptMs) {
-            lost.add(place);
+            lost.add(number);
           } else {
             left[0]++;
             left[1] = Math.min(left[1], keptMs);
           }
         });
-    for (byte[] place : lost) {
-      release(new EffectPlace(holder, QueueKeys.number(place)));
-    }
-    holders.left(holder, held, left[0], left[1]);
+    lost.forEach(number -> release(held, number));
+    holders.left(held, left[0], left[1]);
     if (!lost.isEmpty()) {
       writer.events.add(new Applied.PlacesLost(holder));
     }
@@ -99,35 +93,26 @@ final class PlaceState {
 
   // ---------------------------------------------------------------------------------------------- places
 
-  private byte[] key(EffectPlace place) {
-    return writer.keys.placeAsked(place.holder(), place.number());
-  }
-
   void ask(Command.AskPlace a) {
-    giveBack(a.holder(), a.returned());
-    EffectPlace place = new EffectPlace(a.holder(), a.number());
-    long highest = holders.highest(a.holder());
-    if (a.number() <= highest && questions.get(place) != null) {
+    Held known = giveBack(holders.find(a.holder()), a.returned());
+    if (known != null && known.places.find(a.number()) != null) {
       return;
     }
     QueueEntry entry = a.entry();
     LiveQueue queue = queues.find(entry.queue());
-    if (queue == null || queues.refusal(entry) != null) {
+    if (queue == null || queues.refusalOf(queue, entry) != null) {
       writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, Lending.NOT));
       return;
     }
-    if (a.number() / RecordPage.SIZE > highest / RecordPage.SIZE) {
-      writer.beginsPage(key(place));
-      writer.beginsPage(queue.keys.place(place.ref()));
-    }
-    holders.asked(a.holder(), a.number(), silenceMs(queue));
-    boolean atOnce = lines.beginsAtOnce(queue, entry.key());
-    Question question = new Question(entry, a.run(), a.effect(), writer.clockMs(), atOnce ? 0 : queue.nextTicket(), atOnce, false, 0);
-    questions.add(place, question);
-    if (atOnce) {
-      give(queue, place, question, 0);
+    Held held = known != null ? known : holders.add(a.holder());
+    holders.asked(held, silenceMs(queue));
+    EffectPlace place = new EffectPlace(held.holder, a.number(), entry, a.run(), a.effect(), writer.clockMs());
+    held.places.add(place);
+    if (lines.beginsAtOnce(queue, entry.key())) {
+      give(queue, place, 0);
     } else {
-      lines.add(queue, entry, question.ticket(), place.ref());
+      place.ticket = queue.nextTicket();
+      lines.add(queue, entry, place.ticket, place.ref());
       queue.waitingEffects++;
     }
     queues.touch(queue);
@@ -135,24 +120,30 @@ final class PlaceState {
 
   /** A run is to sleep until its effects have these places. Returns whether all of them are still to come. */
   boolean sleeps(RunInfo run, Holder holder, List<Long> numbers) {
-    List<Question> waiting = new ArrayList<>();
+    Held held = holders.find(holder);
+    if (held == null) {
+      return numbers.isEmpty();
+    }
+    List<EffectPlace> waiting = new ArrayList<>();
     for (long number : numbers) {
-      Question question = questions.get(new EffectPlace(holder, number));
-      if (question == null || question.given()) {
+      EffectPlace place = held.places.find(number);
+      if (place == null || place.given) {
         return false;
       }
-      // Another run may have asked the question, and left it to this one.
-      waiting.add(question.awaitedBy(new Command.Ref(run.run(), run.slot())));
+      waiting.add(place);
     }
-    for (int i = 0; i < numbers.size(); i++) {
-      questions.replace(new EffectPlace(holder, numbers.get(i)), waiting.get(i));
+    for (EffectPlace place : waiting) {
+      // Another run may have asked the question, and left it to this one.
+      place.run = new Command.Ref(run.run(), run.slot());
+      place.sleeps = true;
+      held.places.changed(place);
     }
     return true;
   }
 
   /** An effect has its place, or has to ask again: that is for its run to do. */
-  private void wake(Question question) {
-    OpenRun run = question.sleeps() ? writer.open(question.run().slot(), question.run().run()) : null;
+  private void wake(EffectPlace place) {
+    OpenRun run = place.sleeps ? writer.open(place.run.slot(), place.run.run()) : null;
     if (run != null && run.asleep()) {
       writer.touch(run);
     }
@@ -161,86 +152,92 @@ final class PlaceState {
   /** It is an effect's turn. */
   void given(LiveQueue queue, QueueLines.Next next) {
     queue.waitingEffects--;
-    EffectPlace place = EffectPlace.of(next.ref());
-    Question question = questions.get(place);
-    if (question == null) {
-      throw new IllegalStateException(place + " waits in queue " + queue.name + " and was not asked for");
+    Holder holder = EffectPlace.holder(next.ref());
+    long number = QueueKeys.number(next.ref());
+    Held held = holders.find(holder);
+    EffectPlace place = held == null ? null : held.places.find(number);
+    if (held == null || place == null) {
+      throw new IllegalStateException("place " + number + " of " + holder + " waits in queue " + queue.name + " and was not asked for");
     }
-    wake(question);
-    questions.replace(place, question.answered());
-    give(queue, place, question, next.behind());
+    wake(place);
+    held.places.changed(place);
+    give(queue, place, next.behind());
   }
 
   /** An effect has a place that the queue counts already; so many wait behind it in its line. */
-  private void give(LiveQueue queue, EffectPlace place, Question question, long behind) {
-    String key = question.entry().key();
-    taken.add(new InQueue(queue, place), new Taken(question.run(), question.effect(), key, writer.clockMs()));
+  private void give(LiveQueue queue, EffectPlace place, long behind) {
+    place.given = true;
+    place.take(queue, place.run, place.effect, writer.clockMs());
     // Passing it on must not undo what keys and priorities have decided.
-    Lending lending = key.isEmpty() && behind == queue.waiting ? queue.lending() : Lending.NOT;
-    writer.events.add(new Applied.PlaceGiven(place.holder(), place.number(), true, lending));
+    Lending lending = behind == queue.waiting && place.entry.key().isEmpty() ? queue.lending() : Lending.NOT;
+    writer.events.add(new Applied.PlaceGiven(place.holder, place.number, true, lending));
   }
 
   /** Counts the effects that have had a place since, and shows the last one with it, or with the question if that is not answered yet. */
   void passed(Command.PassPlace p) {
-    EffectPlace place = new EffectPlace(p.holder(), p.number());
-    Question question = questions.get(place);
-    if (question != null && !question.given()) {
-      // News that comes late must not have another run woken than the one that sleeps.
-      if (!question.sleeps()) {
-        questions.replace(place, question.inheritedBy(p.run(), p.effect()));
-      }
+    Held held = holders.find(p.holder());
+    EffectPlace place = held == null ? null : held.places.find(p.number());
+    if (held == null || place == null) {
       return;
     }
-    LiveQueue queue = question == null ? null : queues.find(question.entry().queue());
-    Taken before = queue == null ? null : taken.get(new InQueue(queue, place));
-    if (question == null || queue == null || before == null || p.passes() < question.passes()) {
-      return;
+    LiveQueue queue = place.takenIn;
+    // News that comes late must not have another run woken than the one that sleeps.
+    if (!place.given && !place.sleeps) {
+      place.run = p.run();
+      place.effect = p.effect();
+      held.places.changed(place);
+    } else if (queue != null && !queue.isDeleted && p.passes() >= place.passes) {
+      queue.count(p.passes() - place.passes, writer.clockMs());
+      place.passes = p.passes();
+      place.take(queue, p.run(), p.effect(), writer.clockMs());
+      held.places.changed(place);
+      queues.touch(queue);
     }
-    questions.replace(place, question.passedOn(p.passes()));
-    taken.replace(new InQueue(queue, place), new Taken(p.run(), p.effect(), before.key(), writer.clockMs()));
-    queue.begun += p.passes() - question.passes();
-    queues.touch(queue);
   }
 
   void giveBack(Holder holder, List<Long> numbers) {
-    for (int i = 0; i < numbers.size(); i++) {
-      if (release(new EffectPlace(holder, numbers.get(i)))) {
-        holders.seen(holder, 1);
+    giveBack(holders.find(holder), numbers);
+  }
+
+  /** Returns the process, null if it has no more places. */
+  private @Nullable Held giveBack(@Nullable Held held, List<Long> numbers) {
+    for (int i = 0; held != null && i < numbers.size(); i++) {
+      if (release(held, numbers.get(i)) && !holders.seen(held, 1)) {
+        return null;
       }
     }
+    return held;
   }
 
   /** An operator wants nobody to wait who does: the effect asks again. */
   void purged(byte[] ref) {
-    EffectPlace place = EffectPlace.of(ref);
-    if (release(place)) {
-      holders.seen(place.holder(), 1);
-      writer.events.add(new Applied.PlaceGiven(place.holder(), place.number(), false, Lending.NOT));
+    Held held = holders.find(EffectPlace.holder(ref));
+    long number = QueueKeys.number(ref);
+    if (held != null && release(held, number)) {
+      holders.seen(held, 1);
+      writer.events.add(new Applied.PlaceGiven(held.holder, number, false, Lending.NOT));
     }
   }
 
   /** Whether there was such a place, or somebody waited for it. */
-  private boolean release(EffectPlace place) {
-    Question question = questions.take(place);
-    if (question == null) {
+  private boolean release(Held held, long number) {
+    EffectPlace place = held.places.find(number);
+    if (place == null) {
       return false;
     }
-    QueueEntry entry = question.entry();
-    LiveQueue queue = queues.find(entry.queue());
-    if (queue == null) {
+    held.places.remove(place);
+    LiveQueue queue = place.given ? place.takenIn : queues.find(place.entry.queue());
+    if (queue == null || queue.isDeleted) {
       return true;
     }
-    if (!question.given()) {
-      wake(question);
-      lines.remove(queue, entry.key(), entry.priority(), question.ticket());
+    if (place.given) {
+      lines.freeOfEffect(queue, place.entry.key());
+    } else {
+      wake(place);
+      lines.remove(queue, place.entry.key(), place.entry.priority(), place.ticket);
       queue.waitingEffects--;
-      queues.touch(queue);
-      return true;
     }
-    if (taken.take(new InQueue(queue, place)) != null) {
-      lines.freeOfEffect(queue, entry.key());
-      queues.touch(queue);
-    }
+    queues.touch(queue);
     return true;
   }
 }

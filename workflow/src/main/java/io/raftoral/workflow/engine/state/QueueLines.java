@@ -24,26 +24,9 @@ final class QueueLines {
   private final StateWriter writer;
   private final LiveKeys keys;
 
-  /** Who waits under a ticket. Those of runs go right to their pages, where others look whether a run waits. */
-  private final YoungRecords<Ticket, byte[]> tickets;
-
-  /** Of which key a line is that has a turn. */
-  private final YoungRecords<Turn, String> turns;
-
-  private record Ticket(LiveQueue queue, long number) {}
-
-  private record Turn(LiveQueue queue, int priority, long number) {}
-
   QueueLines(StateWriter writer, LiveKeys keys) {
     this.writer = writer;
     this.keys = keys;
-    tickets = new YoungRecords<>(writer, ticket -> ticket.queue.keys.ticket(ticket.number), ref -> ref, ref -> ref);
-    turns =
-        new YoungRecords<>(
-            writer,
-            turn -> turn.queue.keys.turn(turn.priority, turn.number),
-            key -> key.getBytes(StandardCharsets.UTF_8),
-            key -> new String(key, StandardCharsets.UTF_8));
   }
 
   /**
@@ -69,13 +52,10 @@ final class QueueLines {
 
   /** Somebody waits from now on. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
-    if (ticket % RecordPage.SIZE == 0) {
-      writer.beginsPage(queue.keys.ticket(ticket));
-    }
     if (QueueKeys.isRun(ref)) {
-      writer.put(queue.keys.ticket(ticket), ref);
+      putNumbered(queue.keys.ticket(ticket), ref);
     } else {
-      tickets.add(new Ticket(queue, ticket), ref);
+      queue.youngTickets.add(writer, ticket, ref);
     }
     LiveKey key = keys.get(queue, entry.key());
     LiveKey.Line line = key.line(entry.priority());
@@ -108,9 +88,20 @@ final class QueueLines {
   /** Somebody does not wait any more, and gets no place. */
   void remove(LiveQueue queue, String keyName, int priority, long ticket) {
     LiveKey key = keys.get(queue, keyName);
-    tickets.remove(new Ticket(queue, ticket));
+    takeTicket(queue, ticket);
     leave(queue, key, Objects.requireNonNull(key.line(priority)), ticket);
     keys.changed(queue, key);
+  }
+
+  /** Removes a ticket, and returns who has waited under it. */
+  private byte[] takeTicket(LiveQueue queue, long ticket) {
+    byte[] ref = queue.youngTickets.take(ticket);
+    if (ref == null) {
+      byte[] at = queue.keys.ticket(ticket);
+      ref = Objects.requireNonNull(writer.get(at));
+      writer.delete(at);
+    }
+    return ref;
   }
 
   private void leave(LiveQueue queue, LiveKey key, LiveKey.Line line, long ticket) {
@@ -196,7 +187,7 @@ final class QueueLines {
     LiveKey key = keys.get(queue, firstTurn(queue, priority).getValue());
     LiveKey.Line line = Objects.requireNonNull(key.line(priority));
     long ticket = firstTicket(queue, key, line);
-    byte[] ref = Objects.requireNonNull(tickets.take(new Ticket(queue, ticket)));
+    byte[] ref = takeTicket(queue, ticket);
     leave(queue, key, line, ticket);
     queue.begins(writer.clockMs());
     if (!QueueKeys.isRun(ref)) {
@@ -250,26 +241,25 @@ final class QueueLines {
   /** A line goes to the end of those that wait for a place. */
   private long turn(LiveQueue queue, int priority, String key) {
     long turn = queue.addTurn(priority, key);
-    if (turn % RecordPage.SIZE == 0) {
-      writer.beginsPage(queue.keys.turn(priority, turn));
-    }
-    turns.add(new Turn(queue, priority, turn), key);
+    queue.youngTurns.add(writer, turn, new LiveQueue.Turn(key, priority));
     return turn;
   }
 
   private void endTurn(LiveQueue queue, LiveKey.Line line) {
     if (line.turn > 0) {
       queue.removeTurn(line.priority, line.turn);
-      turns.remove(new Turn(queue, line.priority, line.turn));
+      if (queue.youngTurns.take(line.turn) == null) {
+        writer.delete(queue.keys.turn(line.priority, line.turn));
+      }
       line.turn = 0;
     }
   }
 
   /** Gives turns to the lines of a key that may have changed, or takes them, as its limit says. */
   private void follow(LiveQueue queue, LiveKey key) {
-    boolean admits = queue.admits(key.name, key.running);
-    for (LiveKey.Line line : key.lines) {
-      if (!admits) {
+    for (int i = 0; i < key.lines.size(); i++) {
+      LiveKey.Line line = key.lines.get(i);
+      if (!queue.admits(key.name, key.running)) {
         endTurn(queue, line);
       } else if (line.turn == 0) {
         line.turn = turn(queue, line.priority, key.name);

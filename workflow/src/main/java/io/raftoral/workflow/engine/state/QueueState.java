@@ -10,9 +10,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +40,7 @@ final class QueueState {
   private final Deque<LiveQueue> touched = new ArrayDeque<>();
 
   /** Queues that the present batch has changed. */
-  private final Set<LiveQueue> changed = new LinkedHashSet<>();
+  private final List<LiveQueue> changed = new ArrayList<>();
 
   /** How many runs may still begin or be purged with the present command. */
   private int left;
@@ -86,7 +84,8 @@ final class QueueState {
   /** Writes what the batch has changed. */
   void write() {
     for (LiveQueue queue : changed) {
-      if (queues.get(queue.name) == queue) {
+      queue.isChanged = false;
+      if (!queue.isDeleted) {
         keys.write(queue);
         writer.put(writer.keys.queue(queue.name), queue.encode().toByteArray());
       }
@@ -101,7 +100,14 @@ final class QueueState {
       queue.isTouched = true;
       touched.addLast(queue);
     }
-    changed.add(queue);
+    changed(queue);
+  }
+
+  private void changed(LiveQueue queue) {
+    if (!queue.isChanged) {
+      queue.isChanged = true;
+      changed.add(queue);
+    }
   }
 
   // ------------------------------------------------------------------------------------------ the queues
@@ -112,7 +118,7 @@ final class QueueState {
     LiveQueue queue = queues.get(wanted.name());
     if (queue != null && wanted.declared() && (reception == Applied.Reception.ACCEPTED || reception == Applied.Reception.KNOWN)) {
       queue.declare(wanted.limits());
-      changed.add(queue);
+      changed(queue);
     }
     writer.events.add(new Applied.Requested(wanted.name(), wanted.requestId(), reception));
   }
@@ -183,6 +189,7 @@ final class QueueState {
         queues.remove(queue.name);
         writer.delete(writer.keys.queue(queue.name));
         forget(queue);
+        queue.isDeleted = true;
         lend(queue, Lending.NOT);
         writer.events.add(new Applied.QueueDue(queue.name, LiveQueue.NEVER));
         return Applied.Reception.ACCEPTED;
@@ -227,9 +234,10 @@ final class QueueState {
   /** Why a queue takes nobody who wants to wait there; null if it does. */
   Applied.@Nullable Reception refusal(QueueEntry entry) {
     LiveQueue queue = queues.get(entry.queue());
-    if (queue == null) {
-      return Applied.Reception.QUEUE_GONE;
-    }
+    return queue == null ? Applied.Reception.QUEUE_GONE : refusalOf(queue, entry);
+  }
+
+  Applied.@Nullable Reception refusalOf(LiveQueue queue, QueueEntry entry) {
     if (queue.draining) {
       return Applied.Reception.QUEUE_DRAINS;
     }
@@ -437,7 +445,7 @@ final class QueueState {
     if (next != null && next.origin().previous() == run.run() && place.equals(next.origin().queued())) {
       // It goes on as another run, which has its place.
       writer.putNew(queue.keys.place(next.run()), place(next, before.getKey(), before.getSinceMs()));
-      changed.add(queue);
+      changed(queue);
       return;
     }
     lines.free(queue, before.getKey());

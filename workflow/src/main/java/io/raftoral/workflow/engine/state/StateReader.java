@@ -598,10 +598,10 @@ public sealed class StateReader permits StateWriter {
         (key, value) -> each.accept(Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), value))));
   }
 
-  /** All queues, by name, without those that have places or wait. */
-  public List<QueueDescription> queues() {
+  /** All queues at a moment of the group's clock, by name, without those that have places or wait. */
+  public List<QueueDescription> queues(long nowMs) {
     List<QueueDescription> queues = new ArrayList<>();
-    queues(queue -> queues.add(described(queue, List.of(), List.of())));
+    queues(queue -> queues.add(described(queue, List.of(), List.of(), nowMs)));
     return queues;
   }
 
@@ -617,7 +617,7 @@ public sealed class StateReader permits StateWriter {
   }
 
   /** A queue with some that have places and some that wait, null if there is none of this name. */
-  public @Nullable QueueDescription queue(String name) {
+  public @Nullable QueueDescription queue(String name, long nowMs) {
     byte[] stored = get(keys.queue(name));
     if (stored == null) {
       return null;
@@ -634,10 +634,10 @@ public sealed class StateReader permits StateWriter {
           return places.size() < QueueDescription.MAX_PLACES;
         });
     WorkflowProto.Queue queue = Stored.parse(WorkflowProto.Queue.parser(), stored);
-    return described(queue, places, waits(queue, QueueDescription.MAX_PLACES));
+    return described(queue, places, waits(queue, QueueDescription.MAX_PLACES), nowMs);
   }
 
-  private QueueDescription described(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits) {
+  private QueueDescription described(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
     List<QueueWait> first = waits.isEmpty() ? waits(queue, 1) : waits;
     return new QueueDescription(
         queue.getName(),
@@ -648,6 +648,7 @@ public sealed class StateReader permits StateWriter {
         queue.getWaiting(),
         queue.getRunning(),
         queue.getBegun(),
+        RecentStarts.decode(queue).perSecond(queue.getCreatedMs(), nowMs),
         first.isEmpty() ? null : first.getFirst().since(),
         places,
         waits,

@@ -52,7 +52,7 @@ final class StateWriter extends StateReader {
   private final OpenPages pages;
 
   /** Records that the pages have yet to get. */
-  private final List<YoungRecords<?, ?>> young = new ArrayList<>();
+  private final List<Unsettled> young = new ArrayList<>();
 
   /** Ranges that the batch has deleted: their ends by their beginnings. They do not overlap, and stay empty. */
   private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
@@ -109,6 +109,7 @@ final class StateWriter extends StateReader {
       ids.empty();
     }
     written.forget();
+    young.clear();
     pages.forget();
     cached.clear();
     cachedBytes = 0;
@@ -134,7 +135,7 @@ final class StateWriter extends StateReader {
   @Override
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
-      young.forEach(YoungRecords::settle);
+      settle();
       pages.scan(range, visitor);
       return;
     }
@@ -173,9 +174,20 @@ final class StateWriter extends StateReader {
     pages.begins(key);
   }
 
-  /** Has these records put on their pages before those are walked over, or written. */
-  void pagesLack(YoungRecords<?, ?> records) {
+  /** Records that stay objects for as long as they can. */
+  interface Unsettled {
+    /** Puts them on their pages. */
+    void settle(StateWriter writer);
+  }
+
+  /** Has these records settled once, before pages are walked over or written. */
+  void pagesLack(Unsettled records) {
     young.add(records);
+  }
+
+  private void settle() {
+    young.forEach(records -> records.settle(this));
+    young.clear();
   }
 
   /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges, or of pages. */
@@ -209,7 +221,7 @@ final class StateWriter extends StateReader {
 
   /** Writes the batch. */
   void write() {
-    young.forEach(YoungRecords::settle);
+    settle();
     written.each(
         (key, last) -> {
           byte[] value = last.value();

@@ -1,79 +1,61 @@
 package io.raftoral.workflow.engine.state;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of one kind on {@link RecordPage}s, most of which go before their batch is written. A new one stays an object until then, or
- * until somebody walks over pages; one that goes sooner never gets a key or bytes. All who read or change one by its key do so here.
+ * Records on {@link RecordPage}s that are numbered as they come, and most of which go before their batch is written. A new one stays an
+ * object until then, or until somebody walks over pages; one that goes sooner never gets a key or bytes.
  *
- * @param <K> tells them apart
  * @param <V> what they say; never changed
  */
-final class YoungRecords<K, V> {
-  private final StateWriter writer;
-  private final Function<K, byte[]> key;
+final class YoungRecords<V> implements StateWriter.Unsettled {
+  private final BiFunction<Long, V, byte[]> key;
   private final Function<V, byte[]> encode;
-  private final Function<byte[], V> decode;
 
-  /** Those that are on no page. */
-  private final Map<K, V> young = new LinkedHashMap<>();
+  /** Those that are on no page, from number {@link #first} on. */
+  private final List<@Nullable V> young = new ArrayList<>(0);
 
-  YoungRecords(StateWriter writer, Function<K, byte[]> key, Function<V, byte[]> encode, Function<byte[], V> decode) {
-    this.writer = writer;
+  private long first;
+
+  YoungRecords(BiFunction<Long, V, byte[]> key, Function<V, byte[]> encode) {
     this.key = key;
     this.encode = encode;
-    this.decode = decode;
-    writer.pagesLack(this);
   }
 
-  /** Adds one that is not there. */
-  void add(K which, V record) {
-    young.put(which, record);
-  }
-
-  @Nullable V get(K which) {
-    V record = young.get(which);
-    byte[] stored = record == null ? writer.get(key.apply(which)) : null;
-    return stored == null ? record : decode.apply(stored);
-  }
-
-  /** Changes one that is there. */
-  void replace(K which, V record) {
-    if (young.replace(which, record) == null) {
-      writer.put(key.apply(which), encode.apply(record));
+  /** Adds one with the highest number so far. */
+  void add(StateWriter writer, long number, V record) {
+    if (young.isEmpty()) {
+      first = number;
+      writer.pagesLack(this);
     }
+    while (first + young.size() < number) {
+      young.add(null);
+    }
+    young.add(record);
   }
 
-  /** Removes one, and returns it; null if it is not there. */
-  @Nullable V take(K which) {
-    V record = young.remove(which);
-    if (record != null) {
-      return record;
-    }
-    byte[] at = key.apply(which);
-    byte[] stored = writer.get(at);
-    if (stored == null) {
-      return null;
-    }
-    writer.delete(at);
-    return decode.apply(stored);
+  /** Removes one, and returns it; null if it is on its page. */
+  @Nullable V take(long number) {
+    return number >= first && number - first < young.size() ? young.set((int) (number - first), null) : null;
   }
 
-  /** Removes one that is there. */
-  void remove(K which) {
-    if (young.remove(which) == null) {
-      writer.delete(key.apply(which));
+  @Override
+  public void settle(StateWriter writer) {
+    for (int i = 0; i < young.size(); i++) {
+      V record = young.get(i);
+      if (record != null) {
+        long number = first + i;
+        byte[] at = key.apply(number, record);
+        if (number - number % RecordPage.SIZE >= first) {
+          writer.beginsPage(at);
+        }
+        writer.put(at, encode.apply(record));
+      }
     }
-  }
-
-  /** Puts all on their pages. */
-  void settle() {
-    if (!young.isEmpty()) {
-      young.forEach((which, record) -> writer.put(key.apply(which), encode.apply(record)));
-      young.clear();
-    }
+    young.clear();
   }
 }

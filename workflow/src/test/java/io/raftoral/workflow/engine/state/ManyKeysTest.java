@@ -141,6 +141,22 @@ class ManyKeysTest {
   }
 
   @Test
+  void moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
+    put(QueueLimits.NONE);
+    List<Long> former = LongStream.range(0, EffectPlaces.MAX_KEPT + 50).mapToObj(i -> ask("former-" + i)).toList();
+    change(Request.ChangeQueue.Kind.DELETE);
+    put(QueueLimits.atMost(1));
+    long first = ask("first");
+    long second = ask("second");
+
+    former.forEach(this::giveBack);
+
+    assertThat(given).containsExactly(first);
+    assertThat(drain()).containsExactly(first, second);
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
   void aLongLineKeepsItsOrderThoughSomeLeaveIt() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     List<Long> line = new ArrayList<>();

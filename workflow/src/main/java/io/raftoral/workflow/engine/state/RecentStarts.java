@@ -1,0 +1,56 @@
+package io.raftoral.workflow.engine.state;
+
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.QueueDescription;
+
+/** How many a queue has let begin in each of the last seconds of the group's clock. Nothing has to happen for them to grow old. */
+final class RecentStarts {
+  private static final long SECOND_MS = 1_000;
+  private static final int SECONDS = (int) QueueDescription.RATE_WINDOW.toSeconds();
+
+  /** Those of {@link #second} first, which is not over and does not count yet. */
+  private final long[] counts = new long[SECONDS + 1];
+
+  private long second;
+
+  static RecentStarts decode(WorkflowProto.Queue in) {
+    RecentStarts starts = new RecentStarts();
+    starts.second = in.getLastSecond();
+    for (int ago = 0; ago < Math.min(in.getBegunBySecondCount(), starts.counts.length); ago++) {
+      starts.counts[ago] = in.getBegunBySecond(ago);
+    }
+    return starts;
+  }
+
+  void encode(WorkflowProto.Queue.Builder out) {
+    out.setLastSecond(second);
+    for (long count : counts) {
+      out.addBegunBySecond(count);
+    }
+  }
+
+  void add(long count, long nowMs) {
+    moveTo(nowMs);
+    counts[0] += count;
+  }
+
+  private void moveTo(long nowMs) {
+    long passed = Math.floorDiv(nowMs, SECOND_MS) - second;
+    if (passed > 0) {
+      for (int ago = SECONDS; ago >= 0; ago--) {
+        counts[ago] = ago >= passed ? counts[(int) (ago - passed)] : 0;
+      }
+      second += passed;
+    }
+  }
+
+  /** The mean of the whole seconds before {@code nowMs}, as far as the queue was there. For a copy: this forgets what is older. */
+  double perSecond(long createdMs, long nowMs) {
+    moveTo(nowMs);
+    long sum = 0;
+    for (int ago = 1; ago <= SECONDS; ago++) {
+      sum += counts[ago];
+    }
+    return (double) sum / Math.clamp(second - Math.floorDiv(createdMs, SECOND_MS), 1, SECONDS);
+  }
+}
