@@ -13,7 +13,7 @@ import java.time.temporal.ChronoUnit;
  * @param kind the operation, such as {@code assign} or {@code effect}
  * @param name of the variable, effect, computation, …; empty where there is none
  * @param value JSON, or a failure's stack trace
- * @param term of the leader that computed the outcome
+ * @param term of the leader that computed the outcome; where workflows have {@link Owners}, the epoch of its owner
  * @param key as what an attempt of a side effect was known outside: {@link EffectContext#idempotencyKey}, which for the first one is
  *     {@link EffectContext#operationKey} too. Empty for other operations, and where it is not known
  * @param input JSON of what a side effect was called with, at its first attempt, if it {@linkplain Effect#withRecordedInput records} that;

@@ -210,7 +210,7 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many starts the leader processes at once, and as many signals, updates and cancellations; 1 to a million. Beyond
+   * Sets how many starts this node processes at once, and as many signals, updates and cancellations; 1 to a million. Beyond
    * it they are refused with {@link RefusedException.Code#OVERLOADED}. Default: 10 000.
    */
   public NodeBuilder maxOutstandingStarts(int starts) {

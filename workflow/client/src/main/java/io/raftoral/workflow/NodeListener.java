@@ -9,10 +9,13 @@ public interface NodeListener {
   /** Ignores all events. */
   NodeListener NONE = new NodeListener() {};
 
-  /** This node has begun to run workflows actively, in {@code term}. */
+  /**
+   * This node leads from now on, in {@code term}, and runs all workflows actively. With {@link Owners#EVERY_NODE} this is still told on the
+   * leader alone, while side effects run on all nodes.
+   */
   default void activated(String node, long term) {}
 
-  /** This node has stopped running workflows actively, as it did in {@code term}. */
+  /** This node does not lead any more, as it did in {@code term}. */
   default void deactivated(String node, long term) {}
 
   /**

@@ -12,7 +12,8 @@ public final class Owners {
 
   /**
    * Each node acts for about the same number of them. When one dies, the others take over its share; what they do themselves is not
-   * touched. Side effects of different workflows then run in different processes: they share no locks, caches or sessions.
+   * touched, but a leader that freezes or is cut off may have their side effects interrupted once. Side effects of different workflows
+   * then run in different processes: they share no locks, caches or sessions.
    */
   public static final Owners EVERY_NODE = new Owners("every-node");
 

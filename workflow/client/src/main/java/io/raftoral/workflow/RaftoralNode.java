@@ -27,7 +27,7 @@ public interface RaftoralNode extends AutoCloseable {
 
   /**
    * Transfers leadership to another node; returns when it has moved. Effects in flight on this node are interrupted, and the
-   * new leader repeats those that may run more than once. Does nothing if this node does not lead.
+   * new leader repeats those that may run more than once; with {@link Owners#EVERY_NODE} none is. Does nothing if this node does not lead.
    *
    * @throws RefusedException with code {@code UNAVAILABLE} if no other node took over
    */
@@ -37,8 +37,8 @@ public interface RaftoralNode extends AutoCloseable {
 
   /**
    * Stops like {@link #close()}, but first waits until no at-most-once effect is in flight here, since the outcome of one
-   * that is interrupted would be unknown. Meanwhile the node serves requests, and begins all effects but those. Where workflows
-   * have {@link Owners}, it waits for effects of both kinds, and hands each workflow over when its effect has ended.
+   * that is interrupted would be unknown. Meanwhile the node serves requests, and begins all effects but those. With {@link
+   * Owners#EVERY_NODE} it begins none, waits for effects of both kinds, and hands each workflow over when its effect has ended.
    *
    * @param drain how long to wait at most
    */

@@ -122,7 +122,7 @@ public record RunDescription(
    *
    * @param kind the operation, such as {@code assign} or {@code effect}
    * @param value JSON, or the failure's trace
-   * @param term of the leader that computed it
+   * @param term of the leader that computed it; where workflows have {@link Owners}, the epoch of its owner
    */
   public record Checkpoint(long position, String kind, String name, String value, long term) {}
 }

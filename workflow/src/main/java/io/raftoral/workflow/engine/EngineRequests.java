@@ -199,7 +199,16 @@ public final class EngineRequests {
 
   /** Whether a workflow's owner carries out a request, and not the leader, who may lack the type of a schedule. */
   public boolean isForOwner(Request.Command request) {
-    return request.isForOwner() || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
+    return request.isForOwner() && !isForNobody(request) || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
+  }
+
+  /** Whether it needs no code, and is for a run whose type no node can run at present. Whoever acts for that next has applied it by then. */
+  private boolean isForNobody(Request.Command request) {
+    Ownership acting = ownership;
+    return (request instanceof Request.Signal || request instanceof Request.Cancel)
+        && acting != null
+        && !acting.owners().types().isEmpty()
+        && Holder.NOBODY.equals(acting.owners().holder(ownerSlot(request)));
   }
 
   /** The slot that says who carries out a request which is for a workflow's owner: a start needs a node that has the type. */
@@ -387,7 +396,8 @@ public final class EngineRequests {
    * the log. If that has become another one meanwhile, the client has to ask that.
    */
   private boolean isHeard(Proposal proposal) {
-    boolean heard = !proposal.request.isForOwner() || ownership == null || !ownership.owners().inForce() || actsFor(proposal.request);
+    Request.Command request = proposal.request;
+    boolean heard = !request.isForOwner() || ownership == null || !ownership.owners().inForce() || actsFor(request) || isForNobody(request);
     if (!heard) {
       proposal.answer.completeExceptionally(noLeader(proposal.request));
     }

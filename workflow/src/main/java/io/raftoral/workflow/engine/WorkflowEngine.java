@@ -150,7 +150,7 @@ public final class WorkflowEngine implements StateMachine {
             sharing.self(),
             sharing.everyNode(),
             applier.owners(),
-            applier.applied().term(),
+            applier.applied(),
             clock::nowMs,
             capabilities,
             this::give);

@@ -9,18 +9,17 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.NodeHealth;
-import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.engine.EngineStatus;
+import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.run.LatencyRecorder;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -33,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -244,7 +244,11 @@ final class RunningNode implements RaftoralNode, Measured {
   }
 
   private void drain(Deadline deadline) {
-    while (!parts.engine.drained() && !deadline.isOver() && !Thread.currentThread().isInterrupted()) {
+    await(parts.engine::drained, deadline);
+  }
+
+  private static void await(BooleanSupplier condition, Deadline deadline) {
+    while (!condition.getAsBoolean() && !deadline.isOver() && !Thread.currentThread().isInterrupted()) {
       LockSupport.parkNanos(HAND_OVER_POLL_NANOS);
     }
   }
@@ -259,10 +263,15 @@ final class RunningNode implements RaftoralNode, Measured {
     if (before == State.RUNNING) {
       // Whatever becomes of the transfer, no effect of this node runs any more when it closes.
       parts.engine.stopEffects();
-      if (parts.engine.ownership().owners().inForce()) {
+      Ownership ownership = parts.engine.ownership();
+      if (ownership.isShared()) {
         drain(Deadline.after(settings.electionTimeout()));
       }
-      var _ = handOver();
+      if (handOver() && ownership.owners().inForce() && !ownership.isShared()) {
+        // Only a leader is to act, so there was nobody to give the workflows to before.
+        ownership.permit().close();
+        await(() -> !ownership.acts(), Deadline.after(settings.electionTimeout()));
+      }
     }
     parts.closeAll();
     closeConsole();

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Types that not every node can run. */
@@ -245,6 +246,44 @@ class LimitedTypesTest {
     three.advance(2_000);
     assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3"))).hasSizeBetween(2, 6);
     assertThat(three.world.calls()).as("each effect once").hasSize(3 * ids.size());
+  }
+
+  @Test
+  void aNodeThatHadBetterNotActKeepsWhatNoOtherCanRunAndNothingElse() {
+    for (Set<Integer> suited : List.of(Set.of(2), Set.of(2, 3))) {
+      TestCluster three = labelled(suited);
+      three.engine(2).ownership().permit().leave("disk", true);
+      three.advance(3_000);
+      assertThat(three.engine(2).ownership().share()).isZero();
+
+      for (int i = 0; i < 5; i++) {
+        assertThat(owner(three, 1, request("order-" + i, "l"))).isEqualTo(suited.size() == 1 ? 2 : 3);
+      }
+    }
+  }
+
+  @Test
+  void theLeaderTakesWhatIsSentToRunsForWhichNobodyActs() {
+    TestCluster three = labelled(Set.of(2));
+    for (String id : List.of("ended", "cancelled")) {
+      var _ = start(three, 1, id, "ltl");
+    }
+    three.advance(100);
+    three.crash(2);
+    three.advance(4_000);
+
+    Request.Cancel terminate = new Request.Cancel("ended", "t", "its node is gone for good", true);
+    assertThat(three.engine(3).requests().execute(terminate)).isCompletedExceptionally();
+    List<CompletableFuture<Answer>> answers =
+        Stream.of(terminate, new Request.Cancel("cancelled", "c", "enough", false)).map(three.engine(1).requests()::execute).toList();
+    three.settle();
+
+    assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompletedWithValueMatching(any -> true));
+    assertThat(three.describe(3, "ended").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    three.restart(2);
+    three.advance(5_000);
+    assertThat(three.describe(3, "cancelled").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(three.world.calls()).as("the first effect of each").hasSize(2);
   }
 
   @Test

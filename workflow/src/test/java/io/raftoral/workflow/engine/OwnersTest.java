@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
+import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.CommandCodec;
@@ -12,16 +13,21 @@ import io.raftoral.workflow.engine.state.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each node acts for a share of the workflows. */
 class OwnersTest {
@@ -151,6 +157,174 @@ class OwnersTest {
     three.advance(5_000);
     assertThat(shares(three, 1)).containsOnlyKeys(1L, 3L);
     assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+  }
+
+  /** Starts and ends so many workflows on a node, one after the other. */
+  private static void work(TestCluster cluster, int node, String prefix, int runs) {
+    for (int i = 0; i < runs; i++) {
+      var _ = start(cluster, node, idOf(cluster, node, prefix + i + "-"), "l");
+      cluster.advance(100);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeThatComesBackGetsItsShareWhenItHasCaughtUp(boolean bySnapshot) {
+    TestCluster three = three();
+    three.crash(3);
+    three.advance(3_000);
+    work(three, 1, "missed-", 20);
+    three.node(3).hangs = true;
+    three.restart(3);
+    three.node(3).hangs = false;
+    // It knows of owners, and not what it has missed.
+    three.deliver(3, (int) (three.committedIndex() - 40 - three.node(3).delivered));
+    three.node(3).hangs = true;
+    three.advance(3_000);
+    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
+
+    if (bySnapshot) {
+      three.sendSnapshot(1, 3);
+    }
+    three.node(3).hangs = false;
+    three.advance(1_000);
+    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L, 3L);
+  }
+
+  @Test
+  void aNodeThatComesBackToAnIdleClusterWithAllItsStateGetsItsShare() {
+    TestCluster three = three();
+    three.crash(3);
+    three.advance(3_000);
+    three.restart(3);
+    three.deliver(3);
+    assertThat(three.engine(3).makeDurable()).isPositive();
+    three.crash(3);
+    three.restart(3);
+    three.advance(1_000);
+    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L, 3L);
+  }
+
+  @Test
+  void anOwnerThatAppliesNothingLosesItsWorkflowsThoughItGoesOnAskingAndGetsAShareAgainLater() {
+    TestCluster three = three();
+    String id = idOf(three, 2, "order-");
+    three.node(2).hangs = true;
+    var _ = start(three, 2, id, "ll");
+    three.advance(3_000);
+    assertThat(shares(three, 1)).as("a disk may stand still for seconds").hasSize(3);
+
+    three.advance(5_000);
+    assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    for (int second = 0; second < 20; second++) {
+      assertThat(shares(three, 1)).containsOnlyKeys(1L, 3L);
+      three.advance(1_000);
+    }
+
+    three.node(2).hangs = false;
+    three.advance(2_000);
+    assertThat(shares(three, 1)).hasSize(3);
+    assertThat(nodesThatCalled(three, id)).hasSize(2).doesNotContain("n2");
+  }
+
+  @Test
+  void anOwnerThatIsAlwaysSomeSecondsBehindKeepsItsWorkflows() {
+    TestCluster three = three();
+    long version = owners(three, 1).version();
+    for (int round = 0; round < 6; round++) {
+      three.node(2).hangs = true;
+      long behind = three.committedIndex();
+      work(three, 1, "round-" + round + "-", 15);
+      three.node(2).hangs = false;
+      three.deliver(2, (int) (behind - three.node(2).delivered));
+    }
+    assertThat(owners(three, 1).version()).isEqualTo(version);
+  }
+
+  @Test
+  void aProcessWithALowerNumberThanTheOneBeforeItGetsWorkDone() {
+    TestCluster three = three();
+    work(three, 2, "before-", 1);
+    three.crash(2);
+    // It has lost its disk, and the clock of the one before was ahead.
+    three.lives = 0;
+    three.restart(2);
+    three.advance(6_000);
+
+    String id = idOf(three, 2, "order-");
+    var _ = start(three, 2, id, "ll");
+    three.advance(500);
+    assertThat(nodesThatCalled(three, id)).containsExactly("n2", "n2");
+  }
+
+  @Test
+  void aMemberThatIsAddedAndNotStartedMovesNothing() {
+    TestCluster three = three();
+    long version = owners(three, 1).version();
+    three.configure(new ConfState(List.of(1L, 2L, 3L), List.of(), List.of(4L), List.of(), false));
+    three.advance(5_000);
+    assertThat(owners(three, 1).version()).isEqualTo(version);
+  }
+
+  @Test
+  void nodesThatAllCloseWaitForTheirEffectsAndForNothingElse() {
+    TestCluster three = three();
+    String id = idOf(three, 2, "order-");
+    three.world.block();
+    var _ = start(three, 2, id, "lll");
+    three.settle();
+    List<Integer> all = List.of(1, 2, 3);
+    all.forEach(node -> three.engine(node).drained());
+    three.advance(1_000);
+    assertThat(all.stream().filter(node -> three.engine(node).drained())).containsExactly(1, 3);
+
+    three.world.unblock();
+    three.world.block();
+    three.advance(100);
+    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.world.calls()).as("no further effect has begun").hasSize(1);
+  }
+
+  @Test
+  void aLeaderThatActsForAllAgainClosesAsIfThereHadNeverBeenOwners() {
+    TestCluster three = three();
+    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", withoutOwners(three.engine(3).views().types()), "no more"));
+    three.advance(2_000);
+    assertThat(shares(three, 1)).containsOnlyKeys(1L);
+    three.world.block();
+    var _ = start(three, 1, "order", "l");
+    three.settle();
+
+    var _ = three.engine(1).drained();
+    three.advance(1_000);
+
+    assertThat(three.engine(1).drained()).as("the next leader may repeat that effect").isTrue();
+  }
+
+  private static List<TypeVersion> withoutOwners(List<TypeVersion> types) {
+    return types.stream().filter(type -> !type.type().contains("owners")).toList();
+  }
+
+  @Test
+  void longEffectsOfANodeThatClosesHoldBackNoOtherWorkflows() {
+    TestCluster three = three();
+    three.world.block();
+    Set<Integer> busy = new TreeSet<>();
+    for (int i = 0; i < 5; i++) {
+      String id = idOf(three, 2, "long-" + i + "-");
+      busy.add(KeyLayout.slot(id));
+      var _ = start(three, 2, id, "l");
+    }
+    three.settle();
+
+    var _ = three.engine(2).drained();
+    three.advance(1_000);
+
+    assertThat(owners(three, 1).slots(three.engine(2).ownership().self()).stream()).containsExactlyElementsOf(busy);
+    three.world.unblock();
+    three.advance(200);
+    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.world.interruptions()).isZero();
   }
 
   @Test

@@ -62,7 +62,7 @@ final class TestCluster {
   long quietNanos;
 
   /** How many processes there were: each gets a number of its own. */
-  private long lives;
+  long lives;
 
   /** Between these nodes nothing arrives, whichever way: {@code from * 10 + to}. */
   final Set<Integer> cut = new TreeSet<>();
@@ -80,6 +80,9 @@ final class TestCluster {
     final List<Long> activations = new ArrayList<>();
     @Nullable WorkflowEngine engine;
     long delivered;
+
+    /** While true it applies nothing, and does all else. */
+    boolean hangs;
 
     /** Whether threads run in the midst of a batch, as real ones may: the store has all of it, and they were told of a part. */
     boolean threadsInterfere;
@@ -333,7 +336,7 @@ final class TestCluster {
   boolean deliver(int id, int entries) {
     TestNode node = node(id);
     long to = Math.min(log.size(), node.delivered + entries);
-    if (node.engine == null || node.delivered >= to) {
+    if (node.engine == null || node.hangs || node.delivered >= to) {
       return false;
     }
     List<Committed> batch = List.copyOf(log.subList((int) node.delivered, (int) to));

@@ -165,7 +165,9 @@ public final class ClientCodec {
               ClientProto.AskPermit.newBuilder()
                   .setHolder(ask.holder().encode())
                   .setLeaving(ask.leaving())
-                  .setUrgent(ask.urgent()));
+                  .setClosing(ask.closing())
+                  .setUrgent(ask.urgent())
+                  .setAppliedIndex(ask.appliedIndex()));
       case Request.Bundle bundle ->
           out.setBundle(
               ClientProto.Bundle.newBuilder()
@@ -309,9 +311,10 @@ public final class ClientCodec {
           case ASK_TYPES -> new Request.AskTypes();
           case SEARCH -> new Request.Search(RunCodec.decode(in.getSearch()));
           case ASK_STATISTICS -> new Request.AskStatistics(ClusterCodec.seconds(in.getAskStatistics()));
-          case ASK_PERMIT -> 
-              new Request.AskPermit(
-                  Holder.decode(in.getAskPermit().getHolder()), in.getAskPermit().getLeaving(), in.getAskPermit().getUrgent());
+          case ASK_PERMIT -> {
+            ClientProto.AskPermit ask = in.getAskPermit();
+            yield new Request.AskPermit(Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getUrgent(), ask.getAppliedIndex());
+          }
           case BUNDLE ->
               new Request.Bundle(
                   Holder.decode(in.getBundle().getHolder()),

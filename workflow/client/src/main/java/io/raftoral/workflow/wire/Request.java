@@ -162,10 +162,12 @@ public sealed interface Request {
   /**
    * Asks to go on acting.
    *
-   * @param leaving whether the process is about to end, and wants to give up what it has
+   * @param leaving whether others are to have the process's workflows, if any can
+   * @param closing whether it is about to end, and gives up also what nobody else can run
    * @param urgent whether it has to know at once: otherwise the answer waits for those of others, to share a round of heartbeats
+   * @param appliedIndex how far it has applied the log
    */
-  record AskPermit(Holder holder, boolean leaving, boolean urgent) implements OfOwner {}
+  record AskPermit(Holder holder, boolean leaving, boolean closing, boolean urgent, long appliedIndex) implements OfOwner {}
 
   /**
    * Commands of its workflows.

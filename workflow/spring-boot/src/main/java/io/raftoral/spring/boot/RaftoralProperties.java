@@ -38,7 +38,7 @@ import org.springframework.util.unit.DataSize;
  * @param owners which nodes act for workflows: leader, or every-node, which counts as soon as all nodes have it
  * @param labels what this node has and some workflows need, such as gpu
  * @param encryptionKeys file with the keys that encrypt values, which are stored as they are unless set; the same on every node
- * @param queues in which workflows wait, by name; what an operator has changed since stays until these say something new
+ * @param queues in which workflows wait, by name, each with running, running-per-key, rate, period, burst, waiting, kept-for and long-sleep; what an operator has changed since stays until these say something new
  */
 @ConfigurationProperties("raftoral")
 public record RaftoralProperties(
@@ -124,7 +124,7 @@ public record RaftoralProperties(
   /**
    * What is done before the node closes.
    *
-   * @param drainTimeout how long effects that run at most once may take to end before leadership moves and they are interrupted
+   * @param drainTimeout how long effects may take to end before they are interrupted: those that run at most once, and with every-node all
    */
   public record Shutdown(@DefaultValue("20s") Duration drainTimeout) {}
 
@@ -141,7 +141,7 @@ public record RaftoralProperties(
    *
    * @param payload the largest input, value or result, as JSON
    * @param openRuns how many runs may be open, sleeping ones included; the same on every node
-   * @param outstandingStarts how many starts may be under way at once on the node that leads
+   * @param outstandingStarts how many starts may be under way at once on a node
    * @param journal how many durable operations one run may have; the same on every node
    * @param concurrentRequests how many requests the node serves at once
    * @param clients how many clients may be connected to the node

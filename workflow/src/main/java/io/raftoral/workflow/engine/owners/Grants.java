@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -41,6 +42,9 @@ import org.slf4j.Logger;
  *       moment at which one of its voters followed a leader, or was one.
  *   <li><b>Hold</b>: from deciding to take a process's slots until that is applied, the process gets no answer.
  * </ul>
+ *
+ * <p>Workflows stand still on a process that is behind with the log. So it gets none before it has {@linkplain ApplyLag caught up}, and
+ * one that has some and stays far behind is not heard: its silence moves them.
  */
 final class Grants {
   private static final Logger LOG = QueuedLog.of(Grants.class);
@@ -96,7 +100,11 @@ final class Grants {
    * @param answered whether it ever got an answer
    * @param askedForType whether it was last told to give slots of a type
    */
-  private record Heard(long nanos, boolean leaving, boolean answered, boolean askedForType) {}
+  private record Heard(long nanos, Request.AskPermit question, ApplyLag lag, boolean answered, boolean askedForType) {
+    Heard answered(boolean forType) {
+      return new Heard(nanos, question, lag, true, forType);
+    }
+  }
 
   Grants(
       EngineRuntime runtime, PermitTimes times, Group group, Holder self, OwnerTable owners, LongSupplier clockMs, Ownership.Policy policy) {
@@ -185,7 +193,15 @@ final class Grants {
         return CompletableFuture.completedFuture(refused("node " + holder.node() + " is no member"));
       }
       Heard before = heard.get(holder);
-      heard.put(holder, new Heard(runtime.nanoTime(), question.leaving(), before != null && before.answered, before != null && before.askedForType));
+      long nowNanos = runtime.nanoTime();
+      ApplyLag lag =
+          before == null
+              ? ApplyLag.first(question.appliedIndex(), appliedIndex, nowNanos)
+              : before.lag.next(question.appliedIndex(), appliedIndex, nowNanos, times.closeMs() * NANOS_PER_MS);
+      if (nowNanos - lag.sinceNanos() > times.stuckMs() * NANOS_PER_MS && owners.holders().contains(holder) && hasHeir(holder)) {
+        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is far behind with the log"));
+      }
+      heard.put(holder, new Heard(nowNanos, question, lag, before != null && before.answered, before != null && before.askedForType));
       asked = term;
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -203,6 +219,10 @@ final class Grants {
       runtime.schedule(times.gatherMs(), () -> confirm(takeGathered(), asked));
     }
     return answer;
+  }
+
+  private boolean hasHeir(Holder holder) {
+    return targets().stream().anyMatch(other -> !other.equals(holder));
   }
 
   private synchronized List<Question> takeGathered() {
@@ -237,9 +257,9 @@ final class Grants {
     if (term != asked || known == null || taking.containsKey(holder)) {
       return refused("the workflows of " + holder + " go to others");
     }
-    heard.put(holder, new Heard(known.nanos, known.leaving, true, known.askedForType));
+    heard.put(holder, known.answered(known.askedForType));
     Placement.Gift gift = owners.inForce() ? gift(holder, known.askedForType) : null;
-    heard.put(holder, new Heard(known.nanos, known.leaving, true, gift != null && !gift.of().isEmpty()));
+    heard.put(holder, known.answered(gift != null && !gift.of().isEmpty()));
     return gift == null
         ? new Answer.Permit(owners.version(), 0, null, new BitSet())
         : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of());
@@ -247,15 +267,20 @@ final class Grants {
 
   /** By turns, if there are both: effects of a type may run for hours in all of its slots. */
   private Placement.@Nullable Gift gift(Holder giver, boolean wasOfType) {
-    Placement.Gift ofType = Placement.giftOfType(owners, giver, suited(present()));
+    Placement.Gift ofType = Placement.giftOfType(owners, giver, suited(Holder.NOBODY));
     Placement.Gift ofIds = ofType == null || wasOfType ? Placement.gifts(owners, targets()).get(giver) : null;
     return ofIds == null ? ofType : ofIds;
   }
 
-  private Placement.Suited suited(Set<Holder> present) {
+  /** One that had better not act is better than nobody. */
+  private Placement.Suited suited(Holder gone) {
     return type -> {
-      List<Holder> can = present.stream().filter(holder -> policy.canRun(holder.node(), type)).toList();
-      return can.isEmpty() ? List.of(Holder.NOBODY) : can;
+      Predicate<Request.AskPermit> can = question -> !question.holder().equals(gone) && policy.canRun(question.holder().node(), type);
+      Set<Holder> suited = present(can.and(question -> !question.leaving()));
+      if (suited.isEmpty()) {
+        suited = present(can.and(question -> !question.closing()));
+      }
+      return suited.isEmpty() ? List.of(Holder.NOBODY) : suited;
     };
   }
 
@@ -322,9 +347,7 @@ final class Grants {
     }
     Set<Holder> heirs = targets();
     heirs.remove(holder);
-    Set<Holder> present = present();
-    present.remove(holder);
-    List<Part> parts = Placement.inherited(owners, holder, heirs, suited(present));
+    List<Part> parts = Placement.inherited(owners, holder, heirs, suited(holder));
     if (runtime.nanoTime() - ledNanos < times.presentMs() * NANOS_PER_MS) {
       // Nobody can run a type, it seems: whoever can may not have asked this leader yet.
       parts.removeIf(part -> part.to().equals(Holder.NOBODY));
@@ -355,14 +378,15 @@ final class Grants {
 
   /** Who is to have workflows: all who are there, or this node alone if not every member wants it otherwise. */
   private Set<Holder> targets() {
-    Set<Holder> present = present();
+    Set<Holder> present = present(question -> !question.leaving());
     if (!policy.everyNode()) {
       present.removeIf(holder -> !holder.equals(self));
     }
     return present;
   }
 
-  private Set<Holder> present() {
+  /** Those who are there and can take workflows, by what they have said last. */
+  private Set<Holder> present(Predicate<Request.AskPermit> which) {
     long now = runtime.nanoTime();
     Set<Holder> present = new TreeSet<>(Placement.BY_NODE);
     List<Holder> forgotten = new ArrayList<>();
@@ -371,9 +395,11 @@ final class Grants {
           if (now - last.nanos > 2 * times.silenceMs() * NANOS_PER_MS) {
             forgotten.add(holder);
           } else if (last.answered
-              && !last.leaving
+              && which.test(last.question)
               && now - last.nanos <= times.presentMs() * NANOS_PER_MS
-              && policy.isMember(holder.node())) {
+              && (last.lag.isClose() || owners.holders().contains(holder))
+              && policy.isMember(holder.node())
+              && policy.hasAnnounced(holder.node())) {
             present.add(holder);
           }
         });

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,17 +22,21 @@ import org.jspecify.annotations.Nullable;
 final class Intake {
   private final Group group;
 
+  /** Whether the table of owners names a process. */
+  private final Predicate<Holder> owns;
+
   // Guarded by this.
   private long term = NO_TERM;
-  private final Map<Long, Latest> latest = new HashMap<>();
+  private final Map<Holder, Latest> latest = new HashMap<>();
 
   private static final long NO_TERM = 0;
 
-  /** The last bundle of a node's newest process. */
-  private record Latest(Holder holder, long number, CompletableFuture<Answer> answer) {}
+  /** The last bundle of a process. */
+  private record Latest(long number, CompletableFuture<Answer> answer) {}
 
-  Intake(Group group) {
+  Intake(Group group, Predicate<Holder> owns) {
     this.group = group;
+    this.owns = owns;
   }
 
   /** This node leads in {@code present}, and has applied an entry of that term; 0 if it does not. */
@@ -49,11 +54,10 @@ final class Intake {
       if (term == NO_TERM || bundle.term() != term) {
         return refused("this node does not lead term " + bundle.term());
       }
-      Latest before = latest.get(holder.node());
-      if (before != null && before.holder.life() > holder.life()) {
+      if (isSuperseded(holder)) {
         return refused("a later process of node " + holder.node() + " has taken over");
       }
-      Latest same = before != null && before.holder.equals(holder) ? before : null;
+      Latest same = latest.get(holder);
       if (same != null && same.number == bundle.number()) {
         return same.answer.copy();
       }
@@ -61,12 +65,28 @@ final class Intake {
         return refused("bundle " + bundle.number() + " of node " + holder.node() + " is not the next one");
       }
       taking = new Taking(holder.node(), bundle.commands().size());
-      latest.put(holder.node(), new Latest(holder, bundle.number(), taking.answer));
+      remember(holder, new Latest(bundle.number(), taking.answer));
     }
     if (!bundle.commands().isEmpty()) {
       group.propose(bundle.commands(), bundle.term(), taking);
     }
     return taking.answer.copy();
+  }
+
+  /** The table has the last word: a node that has lost its disk may come back with a lower life than it had. */
+  private boolean isSuperseded(Holder holder) {
+    for (Holder other : latest.keySet()) {
+      if (other.node() == holder.node() && other.life() > holder.life()) {
+        return !owns.test(holder);
+      }
+    }
+    return false;
+  }
+
+  private void remember(Holder holder, Latest bundle) {
+    if (latest.put(holder, bundle) == null) {
+      latest.keySet().removeIf(other -> other.node() == holder.node() && other.life() < holder.life() && !owns.test(other));
+    }
   }
 
   private static CompletableFuture<Answer> refused(String why) {

@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
+import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
@@ -52,6 +53,7 @@ public final class Ownership {
   private volatile long ledTerm = PASSIVE;
 
   private volatile long leader = Message.NOBODY;
+  private volatile long appliedIndex;
 
   /** What the cluster's members have asked for. */
   public interface Policy {
@@ -60,6 +62,9 @@ public final class Ownership {
 
     /** Whether a node is a member. */
     boolean isMember(long node);
+
+    /** Whether a member has said what it can do and wants. One that was added may not be up yet. */
+    boolean hasAnnounced(long node);
 
     /** Types that not every node needs to be able to run. */
     List<TypeVersion> limitedTypes();
@@ -76,7 +81,7 @@ public final class Ownership {
    *
    * @param wanted whether this node is set to act beside others
    * @param owners the table as it is applied here
-   * @param appliedTerm of the newest entry that is applied here
+   * @param applied how far the log is applied here
    * @param giver told what this process is to hand to whom
    */
   public Ownership(
@@ -87,7 +92,7 @@ public final class Ownership {
       Holder self,
       boolean wanted,
       OwnerTable owners,
-      long appliedTerm,
+      SnapshotMetadata applied,
       LongSupplier clockMs,
       Policy policy,
       Permit.Giver giver) {
@@ -96,11 +101,12 @@ public final class Ownership {
     this.wanted = wanted;
     this.policy = policy;
     this.owners = owners;
-    relay = new CommandRelay(runtime, times, group, courier, self, appliedTerm, () -> this.owners.inForce());
+    appliedIndex = applied.index();
+    relay = new CommandRelay(runtime, times, group, courier, self, applied.term(), () -> this.owners.inForce());
     permit =
         new Permit(
             runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode());
-    intake = new Intake(group);
+    intake = new Intake(group, holder -> this.owners.holders().contains(holder));
     grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy);
     this.group = group;
     waiveLease(owners);
@@ -142,6 +148,11 @@ public final class Ownership {
     return owners.inForce() ? ownSlots > 0 : ledTerm != PASSIVE;
   }
 
+  /** Whether every node is to have its share: there is a table, and no member wants the leader to act for all. */
+  public boolean isShared() {
+    return owners.inForce() && policy.everyNode();
+  }
+
   /** For which part of the workflows this process acts, from 0 to 1. */
   public double share() {
     return owners.inForce() ? (double) ownIds / OwnerTable.SLOTS : ledTerm != PASSIVE ? 1 : 0;
@@ -172,8 +183,8 @@ public final class Ownership {
     return permit;
   }
 
-  private CompletableFuture<Answer> askLeader(boolean leaving, boolean urgent) {
-    Request.AskPermit question = new Request.AskPermit(self, leaving, urgent);
+  private CompletableFuture<Answer> askLeader(boolean leaving, boolean closing, boolean urgent) {
+    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, urgent, appliedIndex);
     long present = leader;
     if (present == self.node()) {
       return grants.ask(question);
@@ -238,12 +249,17 @@ public final class Ownership {
   /** These entries were applied, and all who had to know have been told. */
   public void applied(List<Committed> batch) {
     relay.applied(batch);
-    grants.appliedUpTo(batch.getLast().index());
+    appliedUpTo(batch.getLast().index());
   }
 
   /** The state was replaced by one that contains everything up to {@code index}, an entry of {@code term}. */
   public void restored(long index, long term) {
     relay.restored(index, term);
+    appliedUpTo(index);
+  }
+
+  private void appliedUpTo(long index) {
+    appliedIndex = index;
     grants.appliedUpTo(index);
   }
 

@@ -44,9 +44,10 @@ public final class Permit {
      * Asks it.
      *
      * @param leaving whether others are to have this process's workflows
+     * @param closing whether it is about to end
      * @param urgent whether the answer cannot wait for those of others
      */
-    CompletableFuture<Answer> ask(boolean leaving, boolean urgent);
+    CompletableFuture<Answer> ask(boolean leaving, boolean closing, boolean urgent);
   }
 
   /** Hands slots of this process to others. */
@@ -63,6 +64,9 @@ public final class Permit {
 
   /** Why others are to have this process's workflows; empty if they are not. */
   private final Set<String> reasonsToLeave = new ConcurrentSkipListSet<>();
+
+  /** When the leader has last named a process that is to get slots, or this one began to close. */
+  private volatile long heirNanos;
 
   private volatile boolean closing;
   private volatile boolean stopped;
@@ -143,11 +147,12 @@ public final class Permit {
     long askedMs = runtime.nowMs();
     long askedNanos = runtime.nanoTime();
     Futures.whenDone(
-        leader.ask(closing || !reasonsToLeave.isEmpty(), urgent || closing),
+        leader.ask(closing || !reasonsToLeave.isEmpty(), closing, urgent || closing),
         answer -> {
           boolean counts = answer instanceof Answer.Permit permit && granted(new Granted(askedNanos, askedMs, permit.version()));
           told.accept(counts);
           if (answer instanceof Answer.Permit permit && permit.to() != null && permit.give() > 0) {
+            heirNanos = runtime.nanoTime();
             giver.give(permit.to(), permit.give(), permit.of());
           }
         },
@@ -188,9 +193,15 @@ public final class Permit {
   /** This process is about to end: the leader is asked to whom its workflows go. */
   public void close() {
     if (!closing) {
+      heirNanos = runtime.nanoTime();
       closing = true;
       again();
     }
+  }
+
+  /** Whether this process closes, and has asked in vain who is to have its workflows: the others close too, or are gone. */
+  public boolean hasNoHeir() {
+    return closing && runtime.nanoTime() - heirNanos > times.presentMs() * NANOS_PER_MS;
   }
 
   /**

@@ -53,6 +53,16 @@ public record PermitTimes(long electionMs) {
     return permitMs() + permitMs() / DRIFT + INTERRUPT_MS;
   }
 
+  /** A process gets its first workflows when it applies within this time what the leader has applied. */
+  long closeMs() {
+    return electionMs;
+  }
+
+  /** One that takes this long for it loses them. */
+  long stuckMs() {
+    return 5 * electionMs;
+  }
+
   /** Who has asked within this time counts as present, and may get workflows. */
   long presentMs() {
     return electionMs / 2;

@@ -156,9 +156,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private boolean allAskForOwners() {
     Map<Long, NodeTypes> said = nodes;
     List<Long> present = members;
-    // One node alone has nobody to share with.
+    // One node alone has nobody to share with. A member that was added later, and is not up yet, takes nothing back.
     return present.size() > 1
-        && present.stream().map(said::get).allMatch(node -> node != null && node.format() >= Format.THIRD && node.types().contains(SHARES));
+        && present.stream()
+            .map(said::get)
+            .allMatch(node -> node == null ? owners.inForce() : node.format() >= Format.THIRD && node.types().contains(SHARES));
   }
 
   /** Whether every node is to have its share of the work, and some have none yet. */
@@ -169,6 +171,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
   @Override
   public boolean isMember(long node) {
     return members.contains(node);
+  }
+
+  @Override
+  public boolean hasAnnounced(long node) {
+    return nodes.containsKey(node);
   }
 
   @Override

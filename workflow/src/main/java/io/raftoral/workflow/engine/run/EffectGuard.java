@@ -87,6 +87,7 @@ final class EffectGuard {
 
   /** Whether this node is about to close: what may run only once is left to the next leader. */
   private volatile boolean draining;
+  private volatile boolean drainingAll;
 
   /** Of the last activation in which an effect was to start. */
   private long actingTerm = NO_TERM;
@@ -186,9 +187,21 @@ final class EffectGuard {
     interrupted.forEach(branch -> branch.effects().mandateLost());
   }
 
-  /** From now on no effect begins here that may run only once: it might not end before the node does. */
-  void drain() {
+  /**
+   * From now on no effect begins here that may run only once: it might not end before the node does.
+   *
+   * @param all whether no other one does either, as other processes go on with the workflows
+   */
+  void drain(boolean all) {
     draining = true;
+    if (all) {
+      drainingAll = true;
+    }
+  }
+
+  /** Whether only those effects begin any more whose intents are recorded. */
+  boolean drainsAll() {
+    return drainingAll;
   }
 
   /** Whether an effect may begin that runs only once. */

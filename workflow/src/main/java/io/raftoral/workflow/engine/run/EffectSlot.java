@@ -193,7 +193,7 @@ final class EffectSlot {
     // At each try, as others' tokens grow while it waits. And first: one that is read later may be the next owner's.
     effect.token = services.ownership().token(epoch());
     if (effect.place != null && !effect.place.isCurrent()
-        || !isUnderWay() && services.lease().parts(branch)
+        || !isUnderWay() && (services.lease().drainsAll() || services.lease().parts(branch))
         || !services.lease().tryStart(branch, epoch())) {
       return false;
     }

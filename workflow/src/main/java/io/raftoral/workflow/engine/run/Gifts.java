@@ -58,6 +58,8 @@ final class Gifts {
     Ownership ownership = services.ownership();
     OwnerTable owners;
     BitSet slots;
+    // A process that closes asks again in a moment. Until then busy slots must not take the turns of those that are free.
+    BitSet waiting = services.lease().drainsAll() ? busy(ownership.owners().slots(ownership.self())) : new BitSet();
     synchronized (this) {
       if (!underWay.isEmpty()) {
         return;
@@ -70,6 +72,7 @@ final class Gifts {
       } else {
         own.and(of);
       }
+      own.andNot(waiting);
       long nowNanos = services.runtime().nanoTime();
       BitSet chosen = services.lease().parting();
       if (chosen.isEmpty() || nowNanos - partingSinceNanos > PATIENCE_NANOS) {
@@ -147,7 +150,8 @@ final class Gifts {
     propose(slots, to, owners);
   }
 
-  private void propose(BitSet slots, Holder to, OwnerTable owners) {
+  /** In which of these slots an effect is under way. */
+  private BitSet busy(BitSet slots) {
     BitSet busy = new BitSet();
     for (RunHost host : hosts) {
       int slot = host.info().ownerSlot();
@@ -155,6 +159,11 @@ final class Gifts {
         busy.set(slot);
       }
     }
+    return busy;
+  }
+
+  private void propose(BitSet slots, Holder to, OwnerTable owners) {
+    BitSet busy = busy(slots);
     services.lease().partAlso(busy); // Their effects have ended, and the outcomes are not applied.
     release(busy);
     BitSet given = (BitSet) slots.clone();

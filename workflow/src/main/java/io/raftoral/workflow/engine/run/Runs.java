@@ -393,18 +393,22 @@ public final class Runs {
    * Prepares for the end of this node: no effect begins any more that may run only once; others go on beginning, since the
    * next leader can repeat them. To be asked again until the outcomes of those under way are committed.
    *
-   * Where workflows have owners, this process gives its own away, as soon as nothing of them is under way.
+   * <p>Where every node acts, no effect begins at all: this process gives its workflows away as soon as nothing of them is under way. If
+   * nobody takes them, it waits for their effects alone.
    *
    * @return whether they are
    */
   public boolean drained() {
-    services.lease().drain();
+    Ownership ownership = services.ownership();
+    boolean shared = ownership.isShared();
+    services.lease().drain(shared);
     services.places().leaving();
-    if (services.ownership().owners().inForce()) {
-      services.ownership().permit().close();
-      return !services.ownership().acts();
+    boolean gives = ownership.owners().inForce();
+    if (gives) {
+      ownership.permit().close();
     }
-    return !services.ownership().acts() || hosts.values().stream().noneMatch(RunHost::owesOutcome);
+    return !ownership.acts()
+        || (!gives || ownership.permit().hasNoHeir()) && hosts.values().stream().noneMatch(shared ? RunHost::hasEffectUnderWay : RunHost::owesOutcome);
   }
 
   /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
