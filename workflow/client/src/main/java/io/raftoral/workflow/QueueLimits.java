@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param keptFor how long, at least, a side effect's place is kept from when it has begun, unless its body returns: for when it is
  *     interrupted, or its process dies or is cut off, and the service that it has called may still be at it. From {@value
  *     #MIN_KEPT_SECONDS} s to a day
- * @param longSleep a run that sleeps for at least so long, or until it is sent something or a child ends, gives its place back when it falls
- *     asleep, and goes on without one; zero if runs keep their places
+ * @param longSleep a run whose wait is to last for so long, or may, gives its place back when it falls asleep, and goes on without one.
+ *     That is after 10 to 20 s, and only if a minute is left then; zero if runs keep their places
  */
 public record QueueLimits(int running, int runningPerKey, int rate, Duration period, int burst, long waiting, Duration keptFor, Duration longSleep) {
   /** How many runs wait at most in a queue of which nothing else is said. */

@@ -128,7 +128,10 @@ final class Commands {
         var _ = QueueEntry.in(put.name());
         yield new Command.PutQueue(clock.nowMs(), put);
       }
-      case Request.ChangeQueue change -> new Command.ChangeQueue(clock.nowMs(), change);
+      case Request.ChangeQueue change -> {
+        capabilities.require(Format.THIRD, change.shown());
+        yield new Command.ChangeQueue(clock.nowMs(), change);
+      }
       case Request.ChangeMember change ->
           throw new IllegalArgumentException(change.shown() + " is the business of the node, not of its engine");
     };

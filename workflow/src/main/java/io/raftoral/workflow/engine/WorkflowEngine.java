@@ -456,7 +456,7 @@ public final class WorkflowEngine implements StateMachine {
         moving().queueAlarm.due(due.queue(), due.dueMs());
         latencies.queueSeen(due.queue());
       }
-      case Applied.HolderSeen seen -> moving().holderAlarm.due(seen.holder(), seen.silentMs());
+      case Applied.HolderSeen seen -> moving().holderAlarm.due(seen.holder(), seen.dueMs());
       default -> {}
     }
   }
@@ -466,11 +466,10 @@ public final class WorkflowEngine implements StateMachine {
     holdersRestored();
   }
 
-  /** Nobody could say that it is there while nobody led: each process has time for that from now on. */
   private void holdersRestored() {
     long nowMs = clock.nowMs();
     Map<Holder, Long> silent = new HashMap<>();
-    reader.placeHolders((holder, seenMs, keptMs) -> silent.put(holder, Math.max(seenMs + keptMs, nowMs + keptMs / 2)));
+    reader.placeHolders().forEach(seen -> silent.put(seen.holder(), seen.dueMs(nowMs)));
     moving().holderAlarm.restored(silent);
   }
 

@@ -201,6 +201,65 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
+  void placesThatComeForADeadNodeAreSoonFreeAgain() {
+    for (long waitedMs : new long[] {1_000, 100_000}) {
+      TestCluster three = cluster(true, 2, effect -> effect);
+      start(three, 18);
+      three.advance(waitedMs);
+      int dead = open.stream().noneMatch(call -> call.node().equals("n2")) ? 2 : 3;
+      three.crash(dead);
+      open.removeIf(call -> call.node().equals("n" + dead));
+      int kept = 2 - open.size();
+      assertThat(kept).isLessThan(2);
+
+      for (int round = 0; round < 6; round++) {
+        three.advance(3_000);
+        answerAll(three, 18);
+      }
+
+      assertThat(answered).as("after %s ms", waitedMs).hasSize(18 - kept);
+      assertThat(most).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void placesThatComeForADeadLeaderAreSoonFreeAgain() {
+    TestCluster three = cluster(false, 2, effect -> effect);
+    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    start(three, 5);
+    three.crash(1);
+    three.elect(2);
+    three.advance(1_000);
+    var _ = three.engine(2).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
+    three.advance(3_000);
+
+    assertThat(open).hasSize(2);
+    answerAll(three, 5);
+    idle(three);
+  }
+
+  @Test
+  void aProcessThatIsNotHeardDoesNotUseAPlaceThatComesLongAfterItsLastWord() {
+    TestCluster three = cluster(true, 1, effect -> effect);
+    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    start(three, 9);
+    three.advance(1_000);
+    // Its questions for permits get through, and its commands do not.
+    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    three.append(1, CommandCodec.encode(new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))), new Unheard());
+    three.advance(1_000);
+    assertThat(bank(three).running()).isOne();
+    assertThat(calls).isEmpty();
+
+    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    three.advance(200);
+    assertThat(calls).hasSize(1);
+    answerAll(three, 9);
+    assertThat(most).isOne();
+    idle(three);
+  }
+
+  @Test
   void aDeadNodesPlaceIsKeptForAsLongAsItsQueueSays() {
     TestCluster three = cluster(false, 1, effect -> effect);
     putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));

@@ -137,6 +137,41 @@ class QueuedFamiliesTest extends Scenarios {
   }
 
   @Test
+  void aScheduleHearsInTheSameCommandThatItsRunWasPurged() {
+    for (OverlapPolicy overlap : List.of(OverlapPolicy.BUFFER_ONE, OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP)) {
+      TestCluster three = cluster(QueueLimits.atMost(1));
+      done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
+      done(three, new Request.CreateSchedule(everySecond(overlap), "c"));
+      three.advance(2_500);
+      done(three, new Request.ChangeQueue(Q, Kind.PURGE, "purge"));
+
+      // One node goes on from what is stored, and the others from what they remember.
+      assertThat(three.engine(3).makeDurable()).isPositive();
+      three.crash(3);
+      three.restart(3);
+      three.advance(1_000);
+
+      assertThat(three.digests()).as("%s", overlap).containsOnly(three.digests().getFirst());
+      assertThat(progress(three).started()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aRunThatItsScheduleEndsMakesRoomInTheQueueForTheNext() {
+    for (OverlapPolicy overlap : List.of(OverlapPolicy.TERMINATE_OTHER, OverlapPolicy.CANCEL_OTHER)) {
+      for (boolean deduplicated : new boolean[] {false, true}) {
+        TestCluster three = cluster(deduplicated ? QueueLimits.NONE : QueueLimits.NONE.withWaiting(1));
+        done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
+        done(three, new Request.CreateSchedule(everySecond(overlap).withQueue(QueueEntry.in(Q).withDeduplicationKey(deduplicated ? "d" : "")), "c"));
+        three.advance(4_500);
+
+        assertThat(progress(three).skipped()).as("%s, deduplicated: %s", overlap, deduplicated).isZero();
+        assertThat(queue(three).waiting()).isOne();
+      }
+    }
+  }
+
+  @Test
   void aRunThatWaitsIsOpenForItsSchedule() {
     TestCluster three = cluster(QueueLimits.atMost(1));
     done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));

@@ -50,7 +50,7 @@ class QueuesTest extends Scenarios {
                   if (input.equals("wait")) {
                     return context.receive("go", String.class);
                   }
-                  context.sleep(Duration.ofSeconds(1));
+                  context.sleep(input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
                   return input.equals("again") ? context.continueAsNew("in") : input;
                 }));
     three.announceAll();
@@ -486,6 +486,17 @@ class QueuesTest extends Scenarios {
   }
 
   @Test
+  void aSleepIsLongByItsWholeLengthAndNotByWhatIsLeftWhenTheRunFallsAsleep() {
+    for (String sleep : List.of("PT59M59S", "PT1H", "PT1H1S")) {
+      TestCluster three = cluster(QueueLimits.atMost(1).withLongSleep(Duration.ofHours(1)));
+      done(three, start("w1", QueueEntry.in(Q), sleep, Request.Start.NO_TIMEOUT));
+      start(three, "w2", QueueEntry.in(Q));
+      three.advance(60_000);
+      assertThat(begun).as(sleep).hasSize(sleep.startsWith("PT1H") ? 2 : 1);
+    }
+  }
+
+  @Test
   void aRunWhoseEffectWaitsForAPlaceKeepsItsOwnThoughItSleeps() {
     for (Trouble trouble : Trouble.values()) {
       TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));
@@ -540,5 +551,8 @@ class QueuesTest extends Scenarios {
     TestCluster three = three(type((context, input) -> input));
     refused(three, new Request.PutQueue(Q, QueueLimits.NONE, false, "r"), RefusedException.Code.UNAVAILABLE);
     refused(three, start("w", QueueEntry.in(Q), "in", 1), RefusedException.Code.UNAVAILABLE);
+    for (Kind kind : Kind.values()) {
+      refused(three, new Request.ChangeQueue(Q, kind, "r"), RefusedException.Code.UNAVAILABLE);
+    }
   }
 }

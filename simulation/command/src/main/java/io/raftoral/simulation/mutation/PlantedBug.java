@@ -86,12 +86,12 @@ public enum PlantedBug {
       new Returns(Names.ENGINE + "EngineRequests", "isHeard", 1)),
   GIVEN_BESIDE_AN_EFFECT(
       "workflows are given away while side effects of them run",
-      Profile.OWNERS, new CallAnswers(Names.RUN + "Gifts", "propose", "hasEffectUnderWay", 0), new Skips(Names.RUN + "EffectGuard", "removeBusy")),
+      Profile.OWNERS, new CallAnswers(Names.RUN + "Gifts", "busy", "hasEffectUnderWay", 0), new Skips(Names.RUN + "EffectGuard", "removeBusy")),
   APPENDED_A_TERM_LATE(
       "what an owner has brought to one leader is appended by a later one", new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),
   SENT_AGAIN_AT_ONCE(
       "what an owner has brought to the leader goes into the log again when it has heard no answer", Profile.OWNERS,
-      new BranchForced(Names.OWNERS + "Intake", "take", 9, true), new BranchForced(Names.OWNERS + "Intake", "take", 7, true)),
+      new BranchForced(Names.OWNERS + "Intake", "take", 6, true), new BranchForced(Names.OWNERS + "Intake", "take", 4, true)),
   TOKEN_IS_THE_TERM(
       "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it", Profile.OWNERS,
       new CallGivesFirst(Names.OWNERS + "Ownership", "token", "max", 0)),

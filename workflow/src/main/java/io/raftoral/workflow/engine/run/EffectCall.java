@@ -452,7 +452,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         branch.effects().awaits(asked);
         handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, true);
         branch.effects().awaits(null);
-        return asked.isGiven()
+        return asked.isGiven() || branch.scope().pendingCancel() == null
             // Another process may have waited for it before.
             ? run(asked, context.services().clock().nowMs() - sinceMs)
             : cancelledInQueue();

@@ -85,6 +85,9 @@ public final class Places implements Lingering.Sender {
   /** Those whose runs sleep, or are about to begin anew, by number of the run. */
   private final Map<Long, List<Asked>> left = new HashMap<>();
 
+  /** Numbers of those that are given, and may not be used before this process is heard again. */
+  private final List<Long> unconfirmed = new ArrayList<>();
+
   private final LentPlaces lent;
 
   private boolean sweeping;
@@ -129,11 +132,11 @@ public final class Places implements Lingering.Sender {
   /** A place that is asked for. */
   final class Asked {
     private final QueueEntry entry;
-    private final RunInfo info;
+    private final int ownerSlot;
     private final Command.Ref run;
     private final String effect;
     private final Seat seat;
-    private final Runnable wake;
+    private volatile Runnable wake;
     private long sinceMs = clock.nowMs();
     private long number;
     private boolean warned;
@@ -149,9 +152,12 @@ public final class Places implements Lingering.Sender {
     private volatile boolean begun;
     private volatile boolean given;
 
+    /** Written before {@link #given}: the place may be used once this process was heard at that time or later. */
+    private volatile long heardFromMs;
+
     private Asked(QueueEntry entry, RunInfo run, String effect, Seat seat, Runnable wake) {
       this.entry = entry;
-      info = run;
+      ownerSlot = run.ownerSlot();
       this.run = new Command.Ref(run.run(), run.slot());
       this.effect = effect;
       this.seat = seat;
@@ -160,7 +166,9 @@ public final class Places implements Lingering.Sender {
 
     /** Whether the effect may run. */
     boolean isGiven() {
-      return given;
+      // In this order: a place that was lost is not given any more when the process is heard again.
+      long heard = heardMs;
+      return given && heard >= heardFromMs;
     }
 
     String queue() {
@@ -174,8 +182,7 @@ public final class Places implements Lingering.Sender {
 
     /** Whether the body may begin now: the place will be kept for long enough, also if this process dies or is cut off. */
     boolean isCurrent() {
-      // In this order: a place that was lost is not given any more when the process is heard again.
-      return isHeard() && given;
+      return isHeard() && isGiven();
     }
 
     /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
@@ -200,6 +207,8 @@ public final class Places implements Lingering.Sender {
 
     /** The thread that waits ends, and not the run: if that comes to the effect again here, it finds its place. */
     void leave() {
+      // A run that sleeps must not stay in memory because of its place.
+      wake = () -> {};
       boolean returns = returns();
       try (ShortLock _ = lock.hold()) {
         maySleep = true;
@@ -214,7 +223,7 @@ public final class Places implements Lingering.Sender {
 
     /** Whether this process still acts for the run, which is open. Reads the store. */
     private boolean returns() {
-      if (stopped || ownership.epoch(info.ownerSlot()) == Ownership.PASSIVE) {
+      if (stopped || ownership.epoch(ownerSlot) == Ownership.PASSIVE) {
         return false;
       }
       RunHead head = reader.headOrNull(run.slot(), run.run());
@@ -293,6 +302,7 @@ public final class Places implements Lingering.Sender {
     private void has(long passed) {
       number = passed;
       asked.put(passed, this);
+      heardFromMs = Long.MIN_VALUE;
       given = true;
     }
 
@@ -325,6 +335,7 @@ public final class Places implements Lingering.Sender {
       if (before != null && !before.refused && before.entry.equals(entry) && asked.replace(before.number, before, place)) {
         place.number = before.number;
         place.sinceMs = before.sinceMs;
+        place.heardFromMs = before.heardFromMs;
         place.given = before.given;
         place.question = before.question;
         place.maySleep = before.maySleep;
@@ -401,7 +412,7 @@ public final class Places implements Lingering.Sender {
       all = left.values().stream().flatMap(List::stream).toList();
     }
     for (Asked place : all) {
-      if (ownership.epoch(place.info.ownerSlot()) == Ownership.PASSIVE) {
+      if (ownership.epoch(place.ownerSlot) == Ownership.PASSIVE) {
         place.giveBackIfLeft();
       }
     }
@@ -639,7 +650,7 @@ public final class Places implements Lingering.Sender {
         switch (event) {
           case Applied.PlaceGiven answer -> answered(answer, woken);
           case Applied.HolderSeen seen -> seen(seen, woken);
-          case Applied.PlacesLost _ -> lost();
+          case Applied.PlacesLost lost -> lost(lost.all());
           // Others wait for places that may have been lent, or do not any more.
           case Applied.LendingChanged changed -> lent.changed(changed.queue(), changed.lending());
           default -> throw new IllegalStateException(event + " says nothing of places");
@@ -661,7 +672,7 @@ public final class Places implements Lingering.Sender {
     if (place == null || !answer.given()) {
       return;
     }
-    place.given = true;
+    given(place, answer, woken);
     if (place.entry.key().isEmpty()) {
       lent.given(place.entry, place.number, answer.lending());
       sweepLater();
@@ -673,7 +684,28 @@ public final class Places implements Lingering.Sender {
       // Its run was woken in this moment.
       place.keepForAWhile();
     }
-    woken.add(place);
+  }
+
+  private void given(Asked place, Applied.PlaceGiven answer, List<Asked> woken) {
+    place.heardFromMs = answer.heardFromMs();
+    place.given = true;
+    if (place.isGiven()) {
+      woken.add(place);
+    } else {
+      unconfirmed.add(place.number);
+      if (unconfirmed.size() == 1) {
+        confirm();
+      }
+    }
+  }
+
+  /** Says at once that this process is there, for as long as places wait for that. */
+  private void confirm() {
+    try (ShortLock _ = lock.hold()) {
+      if (!unconfirmed.isEmpty()) {
+        send(new Command.KeepPlaces(clock.nowMs(), self), this::confirm);
+      }
+    }
   }
 
   /** The group has heard this process. */
@@ -682,7 +714,11 @@ public final class Places implements Lingering.Sender {
       return;
     }
     boolean before = isHeard();
-    heardMs = seen.silentMs() - seen.keptMs();
+    heardMs = seen.seenMs();
+    if (seen.unusedMs() == Long.MAX_VALUE && !unconfirmed.isEmpty()) {
+      unconfirmed.stream().map(asked::get).filter(Objects::nonNull).forEach(woken::add);
+      unconfirmed.clear();
+    }
     boolean sooner = seen.keptMs() < silenceMs;
     silenceMs = seen.keptMs();
     if (!before) {
@@ -695,10 +731,11 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** The group has taken places of this process: who has not begun has to ask again. What runs goes on. */
-  private void lost() {
+  /** The group has taken turns and places of this process: their effects have to ask again. What runs goes on. */
+  private void lost(boolean all) {
     lent.endAll();
-    asked.values().stream().filter(place -> !place.begun).toList().forEach(this::askAgain);
+    unconfirmed.clear();
+    asked.values().stream().filter(place -> !place.begun && (all || !place.isGiven())).toList().forEach(this::askAgain);
   }
 
   /**
@@ -706,7 +743,7 @@ public final class Places implements Lingering.Sender {
    * from a backup another one may have had its number, whose places nobody else gives back.
    */
   void restored() {
-    Map<Long, Boolean> known = reader.placesAskedBy(self);
+    Map<Long, Applied.PlaceGiven> known = reader.placesAskedBy(self);
     try (ShortLock _ = lock.hold()) {
       lent.endAll();
       known.keySet().forEach(number -> numbers = Math.max(numbers, number));
@@ -715,16 +752,16 @@ public final class Places implements Lingering.Sender {
       asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
     }
     // In between: being heard would let an effect begin in a place that is lost, and a new place may be lost sooner than those before.
-    reader.placeHolders((holder, seenMs, keptMs) -> hear(holder, new Applied.HolderSeen(holder, seenMs + keptMs, keptMs)));
+    reader.placeHolders().forEach(seen -> hear(seen.holder(), seen));
     heed();
     List<Asked> given = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
+      unconfirmed.clear();
       known.forEach(
-          (number, has) -> {
+          (number, answer) -> {
             Asked place = asked.get(number);
-            if (place != null && has && !place.given) {
-              place.given = true;
-              given.add(place);
+            if (place != null && answer.given() && !place.isGiven()) {
+              given(place, answer, given);
             }
           });
     }

@@ -77,23 +77,50 @@ public sealed interface Applied {
   /**
    * A process has places of queues, or waits for some.
    *
-   * @param silentMs when it loses the first of them, unless it says before that it is there; never if it has none any more
-   * @param keptMs how long it may say nothing
+   * @param seenMs when it was heard
+   * @param keptMs how long it may say nothing; for ever if it has no places any more
+   * @param unusedMs when it loses those that it may not use yet, unless it is heard before; never if it has none
    */
-  record HolderSeen(Holder holder, long silentMs, long keptMs) implements Applied {}
+  record HolderSeen(Holder holder, long seenMs, long keptMs, long unusedMs) implements Applied {
+    /** How long a place is kept that its process may not use yet. */
+    static final long UNUSED_MS = 2_000;
+
+    static HolderSeen of(Holder holder, long seenMs, long keptMs, long doubtedMs) {
+      return new HolderSeen(holder, seenMs, keptMs, doubtedMs == LiveQueue.NEVER ? LiveQueue.NEVER : doubtedMs + UNUSED_MS);
+    }
+
+    /** When it loses places next, unless it is heard before. */
+    public long dueMs() {
+      return unusedMs != LiveQueue.NEVER || keptMs == LiveQueue.NEVER ? unusedMs : seenMs + keptMs;
+    }
+
+    /** The same for a new leader. Nobody could be heard while nobody led: each process has time for that from now on. */
+    public long dueMs(long ledMs) {
+      return Math.max(dueMs(), ledMs + (unusedMs == LiveQueue.NEVER ? keptMs / 2 : UNUSED_MS));
+    }
+  }
 
   /**
    * A side effect has the place that its process has asked for, or the queue does not take it.
    *
    * @param lending whether the process may pass it on
+   * @param heardFromMs it may be used once the process was heard at this time or later
    */
-  record PlaceGiven(Holder holder, long number, boolean given, Lending lending) implements Applied {}
+  record PlaceGiven(Holder holder, long number, boolean given, Lending lending, long heardFromMs) implements Applied {
+    static PlaceGiven refused(Holder holder, long number) {
+      return new PlaceGiven(holder, number, false, Lending.NOT, 0);
+    }
+  }
 
   /** From now on this holds for the places of a queue that were lent. */
   record LendingChanged(String queue, Lending lending) implements Applied {}
 
-  /** The group knows of no place of the process: it has said nothing for too long. */
-  record PlacesLost(Holder holder) implements Applied {}
+  /**
+   * The process has said nothing for too long: it has lost its turns, and the places that it could not use yet.
+   *
+   * @param all whether it may have lost the others too
+   */
+  record PlacesLost(Holder holder, boolean all) implements Applied {}
 
   /** An update has its answer. */
   record Answered(RunInfo info, String requestId, Result answer) implements Applied {}

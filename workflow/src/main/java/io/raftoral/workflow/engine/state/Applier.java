@@ -228,11 +228,18 @@ public final class Applier {
       case Command.KeepPlaces keep -> queues.places().keep(keep);
       case Command.LosePlaces lose -> queues.places().lose(lose);
     }
-    List<RunInfo> scheduled = writer.takeEndedOfSchedules();
-    if (!scheduled.isEmpty()) {
-      schedules.ended(scheduled);
-    }
+    settle();
+  }
+
+  /** What follows from the runs that a command has ended. Nothing of it may be left to the next one: it is not stored. */
+  private void settle() {
+    queues.commandEnds();
     queues.settle();
+    // A purge ends runs of schedules, and these start others into queues.
+    for (List<RunInfo> ended = writer.takeEndedOfSchedules(); !ended.isEmpty(); ended = writer.takeEndedOfSchedules()) {
+      schedules.ended(ended);
+      queues.settle();
+    }
   }
 
   // ------------------------------------------------------------------------------------------- the group
@@ -419,7 +426,7 @@ public final class Applier {
       writer.rest(run, r.wakeMs(), r.activities());
       // An effect's turn may come at any moment.
       if (r.places().isEmpty()) {
-        queues.rests(run.info, r.wakeMs());
+        queues.rests(run.info, r.wakeMs(), r.activities());
       }
     }
   }

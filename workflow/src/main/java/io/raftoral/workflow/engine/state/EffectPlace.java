@@ -26,6 +26,7 @@ final class EffectPlace {
   boolean given;
   boolean sleeps;
   long passes;
+  long heardFromMs;
 
   /** The queue that counts it as taken; null while it waits. One that was deleted counts nothing. */
   @Nullable LiveQueue takenIn;
@@ -81,6 +82,7 @@ final class EffectPlace {
     place.given = in.getGiven();
     place.sleeps = in.getSleeps();
     place.passes = in.getPasses();
+    place.heardFromMs = in.getHeardFromMs();
     place.isQuestionWritten = true;
     return place;
   }
@@ -95,6 +97,7 @@ final class EffectPlace {
         .setGiven(given)
         .setSleeps(sleeps)
         .setPasses(passes)
+        .setHeardFromMs(heardFromMs)
         .build()
         .toByteArray();
   }

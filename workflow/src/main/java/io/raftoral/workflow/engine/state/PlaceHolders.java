@@ -25,8 +25,9 @@ final class PlaceHolders {
     private long asked;
     private long seenMs;
     private long keptMs = LiveQueue.NEVER;
+    private long doubtedMs = LiveQueue.NEVER;
 
-    /** Whether this node was told the two times. */
+    /** Whether this node was told its times. */
     private boolean told;
 
     private boolean isChanged;
@@ -34,6 +35,11 @@ final class PlaceHolders {
     private Held(Holder holder, EffectPlaces places) {
       this.holder = holder;
       this.places = places;
+    }
+
+    /** Whether places have come long enough ago that it may not use, and it has not been heard since. */
+    boolean isAbsent(long nowMs) {
+      return nowMs - Applied.HolderSeen.UNUSED_MS >= doubtedMs;
     }
 
     long seenMs() {
@@ -61,6 +67,7 @@ final class PlaceHolders {
           held.asked = stored.getAsked();
           held.seenMs = stored.getSeenMs();
           held.keptMs = stored.getKeptMs();
+          held.doubtedMs = stored.hasDoubtedMs() ? stored.getDoubtedMs() : LiveQueue.NEVER;
         });
   }
 
@@ -86,21 +93,32 @@ final class PlaceHolders {
    * @param keptMs how long it may say nothing because of that
    */
   void asked(Held held, long keptMs) {
-    set(held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs));
+    set(held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs), LiveQueue.NEVER);
   }
 
   /** A process that has places is there, and has so many fewer. Returns whether it has any left. */
   boolean seen(Held held, int fewer) {
-    return set(held, held.asked - fewer, writer.clockMs(), held.keptMs);
+    return set(held, held.asked - fewer, writer.clockMs(), held.keptMs, LiveQueue.NEVER);
   }
 
-  /** Of a process that has said nothing, so many are left. */
+  /** A process has got a place that it may not use before it is heard again. */
+  void doubt(Held held) {
+    set(held, held.asked, held.seenMs, held.keptMs, Math.min(held.doubtedMs, writer.clockMs()));
+  }
+
+  /** Of a process that has said nothing, so many are left that it keeps for now. */
   void left(Held held, long asked, long keptMs) {
     held.told = false;
-    set(held, asked, held.seenMs, keptMs);
+    set(held, asked, held.seenMs, keptMs, LiveQueue.NEVER);
   }
 
-  private boolean set(Held held, long asked, long seenMs, long keptMs) {
+  /** A process that has said nothing has lost so many, and is to lose more at once. */
+  void lostSome(Held held, int fewer) {
+    held.told = false;
+    set(held, held.asked - fewer, held.seenMs, held.keptMs, held.doubtedMs);
+  }
+
+  private boolean set(Held held, long asked, long seenMs, long keptMs, long doubtedMs) {
     if (!held.isChanged) {
       held.isChanged = true;
       changed.add(held);
@@ -108,15 +126,16 @@ final class PlaceHolders {
     held.asked = asked;
     if (asked == 0) {
       all.remove(held.holder);
-      writer.events.add(new Applied.HolderSeen(held.holder, LiveQueue.NEVER, LiveQueue.NEVER));
+      writer.events.add(Applied.HolderSeen.of(held.holder, seenMs, LiveQueue.NEVER, LiveQueue.NEVER));
       return false;
     }
-    if (!held.told || held.seenMs != seenMs || held.keptMs != keptMs) {
-      writer.events.add(new Applied.HolderSeen(held.holder, seenMs + keptMs, keptMs));
+    if (!held.told || held.seenMs != seenMs || held.keptMs != keptMs || held.doubtedMs != doubtedMs) {
+      writer.events.add(Applied.HolderSeen.of(held.holder, seenMs, keptMs, doubtedMs));
     }
     held.told = true;
     held.seenMs = seenMs;
     held.keptMs = keptMs;
+    held.doubtedMs = doubtedMs;
     return true;
   }
 
@@ -128,7 +147,8 @@ final class PlaceHolders {
       if (held.asked == 0) {
         writer.delete(key);
       } else {
-        writer.put(key, WorkflowProto.PlaceHolder.newBuilder().setAsked(held.asked).setSeenMs(held.seenMs).setKeptMs(held.keptMs).build().toByteArray());
+        WorkflowProto.PlaceHolder.Builder out = WorkflowProto.PlaceHolder.newBuilder().setAsked(held.asked).setSeenMs(held.seenMs).setKeptMs(held.keptMs);
+        writer.put(key, (held.doubtedMs == LiveQueue.NEVER ? out : out.setDoubtedMs(held.doubtedMs)).build().toByteArray());
       }
     }
     changed.clear();

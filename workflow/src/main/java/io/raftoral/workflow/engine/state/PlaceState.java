@@ -12,8 +12,15 @@ import org.jspecify.annotations.Nullable;
  * workflow: where another process goes on with the workflow, the body may still run in the former one, and the place is taken until it
  * has returned. A process says again and again that it is there. One that has said nothing for {@linkplain #silenceMs long enough}, on
  * the group's clock, has lost its places.
+ *
+ * <p>A dead process still stands in line, and would get one place after the other, each to be kept for a minute. So a place that comes
+ * more than {@value #PROMPT_MS} ms after a process was heard may not be used before it is heard again, which one that lives sees to at
+ * once. If it is not, nothing has begun in such places: they are free after two seconds, and the process loses its turns.
  */
 final class PlaceState {
+  /** A busy process is heard more often, and needs no further command. Part of the state machine. */
+  static final long PROMPT_MS = 100;
+
   private final StateWriter writer;
   private final QueueState queues;
   private final QueueLines lines;
@@ -51,7 +58,7 @@ final class PlaceState {
     if (held != null) {
       holders.seen(held, 0);
     } else {
-      writer.events.add(new Applied.PlacesLost(k.holder()));
+      writer.events.add(new Applied.PlacesLost(k.holder(), true));
     }
   }
 
@@ -59,35 +66,43 @@ final class PlaceState {
     l.holders().forEach(this::lose);
   }
 
-  /** A process has said nothing for long, unless it has since. */
+  /** A process has said nothing for long, unless it has since. One command takes a part of what it has, as it holds up all others. */
   private void lose(Holder holder) {
     Held held = holders.find(holder);
     if (held == null) {
       return;
     }
     long silentMs = writer.clockMs() - held.seenMs();
-    if (silentMs < held.keptMs()) {
+    boolean absent = held.isAbsent(writer.clockMs());
+    boolean silent = silentMs >= held.keptMs();
+    if (!silent && !absent) {
       return;
     }
     List<Long> lost = new ArrayList<>();
     long[] left = {0, LiveQueue.NEVER};
-    writer.each(
+    writer.scan(
         writer.keys.placesAskedBy(holder),
         (key, value) -> {
-          long number = QueueKeys.number(key);
-          LiveQueue queue = queues.find(EffectPlace.decodeQuestion(holder, number, value).entry.queue());
+          EffectPlace place = EffectPlace.decodeQuestion(holder, QueueKeys.number(key), value);
+          LiveQueue queue = queues.find(place.entry.queue());
           long keptMs = queue == null ? 0 : silenceMs(queue);
-          if (silentMs >= keptMs) {
-            lost.add(number);
+          if (silent && silentMs >= keptMs || absent && (!place.given || held.seenMs() < place.heardFromMs)) {
+            lost.add(place.number);
           } else {
             left[0]++;
             left[1] = Math.min(left[1], keptMs);
           }
+          return lost.size() < QueueState.MAX_AT_ONCE;
         });
     lost.forEach(number -> release(held, number));
-    holders.left(held, left[0], left[1]);
     if (!lost.isEmpty()) {
-      writer.events.add(new Applied.PlacesLost(holder));
+      writer.events.add(new Applied.PlacesLost(holder, silent));
+    }
+    if (lost.size() == QueueState.MAX_AT_ONCE) {
+      holders.lostSome(held, lost.size());
+    } else {
+      // Until its time is over it goes by what it was told, though a queue may keep places for less by now.
+      holders.left(held, left[0], silent ? left[1] : held.keptMs());
     }
   }
 
@@ -101,7 +116,7 @@ final class PlaceState {
     QueueEntry entry = a.entry();
     LiveQueue queue = queues.find(entry.queue());
     if (queue == null || queues.refusalOf(queue, entry) != null) {
-      writer.events.add(new Applied.PlaceGiven(a.holder(), a.number(), false, Lending.NOT));
+      writer.events.add(Applied.PlaceGiven.refused(a.holder(), a.number()));
       return;
     }
     Held held = known != null ? known : holders.add(a.holder());
@@ -162,15 +177,19 @@ final class PlaceState {
     wake(place);
     held.places.changed(place);
     give(queue, place, next.behind());
+    if (held.seenMs() < place.heardFromMs) {
+      holders.doubt(held);
+    }
   }
 
   /** An effect has a place that the queue counts already; so many wait behind it in its line. */
   private void give(LiveQueue queue, EffectPlace place, long behind) {
     place.given = true;
+    place.heardFromMs = writer.clockMs() - PROMPT_MS;
     place.take(queue, place.run, place.effect, writer.clockMs());
     // Passing it on must not undo what keys and priorities have decided.
     Lending lending = behind == queue.waiting && place.entry.key().isEmpty() ? queue.lending() : Lending.NOT;
-    writer.events.add(new Applied.PlaceGiven(place.holder, place.number, true, lending));
+    writer.events.add(new Applied.PlaceGiven(place.holder, place.number, true, lending, place.heardFromMs));
   }
 
   /** Counts the effects that have had a place since, and shows the last one with it, or with the question if that is not answered yet. */
@@ -215,7 +234,7 @@ final class PlaceState {
     long number = QueueKeys.number(ref);
     if (held != null && release(held, number)) {
       holders.seen(held, 1);
-      writer.events.add(new Applied.PlaceGiven(held.holder, number, false, Lending.NOT));
+      writer.events.add(Applied.PlaceGiven.refused(held.holder, number));
     }
   }
 

@@ -286,14 +286,22 @@ final class QueueState {
 
   // -------------------------------------------------------------------------------------------- to begin
 
+  /** {@value #MAX_AT_ONCE} runs may begin or be purged from now on. */
+  void commandEnds() {
+    left = MAX_AT_ONCE;
+  }
+
+  /** Runs that have ended wait no more, and have no places. */
+  void leaveEnded() {
+    List<StateWriter.EndOfQueued> ended = writer.takeEndedOfQueues();
+    if (!ended.isEmpty()) {
+      ended.forEach(this::leave);
+    }
+  }
+
   /** After each command: places are free of runs that it has ended, and are given to others. */
   void settle() {
-    List<StateWriter.EndOfQueued> ended = writer.takeEndedOfQueues();
-    if (ended.isEmpty() && touched.isEmpty()) {
-      return;
-    }
-    left = MAX_AT_ONCE;
-    ended.forEach(this::leave);
+    leaveEnded();
     while (!touched.isEmpty()) {
       LiveQueue queue = touched.removeFirst();
       queue.isTouched = false;
@@ -359,7 +367,7 @@ final class QueueState {
     queue.firstTicket(first[0]);
     if (QueueKeys.isRun(ref[0])) {
       signals.stop(open(ref[0]), RunStatus.TERMINATED, "queue " + queue.name + " was purged");
-      writer.takeEndedOfQueues().forEach(this::leave);
+      leaveEnded();
     } else {
       places.purged(ref[0]);
     }
@@ -404,12 +412,12 @@ final class QueueState {
 
   // --------------------------------------------------------------------------------------------- to end
 
-  /** A run falls asleep that may have a place. */
-  void rests(RunInfo run, long wakeMs) {
+  /** A run falls asleep that may have a place. Its wait counts from when the last of its branches began it. */
+  void rests(RunInfo run, long wakeMs, List<RunActivity> waits) {
     RunInfo.Queued place = run.origin().queued();
     LiveQueue queue = place == null ? null : queues.get(place.entry().queue());
     long longMs = queue == null ? 0 : queue.limits().longSleep().toMillis();
-    if (queue == null || longMs == 0 || wakeMs - writer.clockMs() < longMs) {
+    if (queue == null || longMs == 0 || wakeMs - longMs < waits.stream().mapToLong(wait -> wait.since().toEpochMilli()).max().orElse(writer.clockMs())) {
       return;
     }
     byte[] held = writer.get(queue.keys.place(run.run()));

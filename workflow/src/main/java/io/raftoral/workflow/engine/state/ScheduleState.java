@@ -238,6 +238,8 @@ final class ScheduleState {
     }
     RunInfo.Origin origin = RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
     QueueEntry queue = schedule.queue();
+    // The run that has just given way to this one must not keep it out.
+    queues.leaveEnded();
     if (queue == null) {
       writer.begin(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
     } else if (queues.refusal(queue) == null) {

@@ -709,29 +709,28 @@ public sealed class StateReader permits StateWriter {
     return due;
   }
 
-  /** How long processes may say nothing that have places of queues for side effects, and when they have last said something. */
-  public void placeHolders(PlaceHolderVisitor visitor) {
+  /** The processes that have places of queues for side effects, or wait for some. */
+  public List<Applied.HolderSeen> placeHolders() {
+    List<Applied.HolderSeen> holders = new ArrayList<>();
     each(
         keys.placeHolders(),
         (key, value) -> {
           WorkflowProto.PlaceHolder held = Stored.parse(WorkflowProto.PlaceHolder.parser(), value);
-          visitor.visit(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs());
+          long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : LiveQueue.NEVER;
+          holders.add(Applied.HolderSeen.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
         });
+    return holders;
   }
 
-  /** Sees processes that have places. */
-  @FunctionalInterface
-  public interface PlaceHolderVisitor {
-    /** One that may say nothing for {@code keptMs}, and was there at {@code seenMs}. */
-    void visit(Holder holder, long seenMs, long keptMs);
-  }
-
-  /** What a process has asked for, by number: whether it has it. */
-  public Map<Long, Boolean> placesAskedBy(Holder holder) {
-    Map<Long, Boolean> asked = new LinkedHashMap<>();
+  /** What a process has asked for, by number; not {@code given} if it still waits. */
+  public Map<Long, Applied.PlaceGiven> placesAskedBy(Holder holder) {
+    Map<Long, Applied.PlaceGiven> asked = new LinkedHashMap<>();
     each(
         keys.placesAskedBy(holder),
-        (key, value) -> asked.put(QueueKeys.number(key), Stored.parse(WorkflowProto.AskedPlace.parser(), value).getGiven()));
+        (key, value) -> {
+          EffectPlace place = EffectPlace.decodeQuestion(holder, QueueKeys.number(key), value);
+          asked.put(place.number, new Applied.PlaceGiven(holder, place.number, place.given, Lending.NOT, place.heardFromMs));
+        });
     return asked;
   }
 

@@ -201,7 +201,7 @@ class BatchCutsTest {
       ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
       OverlapPolicy overlap = any(random, OverlapPolicy.values());
       return new Command.CreateSchedule(
-          nowMs, new Schedule(id, "t", JSON, timing, overlap, 60_000, Map.of(), 5, progress), request);
+          nowMs, new Schedule(id, "t", JSON, timing, overlap, 60_000, Map.of(), 5, progress).withQueue(entry(random)), request);
     }
     long dueMs = known.progress().nextMs();
     if (dueMs != Schedule.NEVER && random.nextInt(3) > 0) {
@@ -221,6 +221,11 @@ class BatchCutsTest {
         ? null
         : new QueueEntry(
             "q" + random.nextInt(2), any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), random.nextInt(3) > 0 ? "" : "d");
+  }
+
+  private @Nullable QueueEntry childsEntry(Random random) {
+    QueueEntry entry = entry(random);
+    return entry == null ? null : entry.withDeduplicationKey("");
   }
 
   private Command queue(Random random, String request) {
@@ -268,7 +273,7 @@ class BatchCutsTest {
             case 4 -> {
               ParentClosePolicy policy = any(random, ParentClosePolicy.values());
               yield encoded(
-                  new Outcome.ChildStarted(new ChildStart("w" + random.nextInt(6), "t", 1, JSON, 500_000, policy, null)));
+                  new Outcome.ChildStarted(new ChildStart("w" + random.nextInt(6), "t", 1, JSON, 500_000, policy, childsEntry(random))));
             }
             case 5, 6, 7 -> signal == null ? assigned() : encoded(new Outcome.Received(signal));
             case 8 -> encoded(Outcome.Ended.of(new Result.Value(JSON)));

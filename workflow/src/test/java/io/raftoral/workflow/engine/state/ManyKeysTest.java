@@ -11,6 +11,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -154,6 +155,40 @@ class ManyKeysTest {
     assertThat(given).containsExactly(first);
     assertThat(drain()).containsExactly(first, second);
     assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void whatADeadProcessHasAskedForGoesInParts() {
+    put(QueueLimits.atMost(1));
+    for (int i = 0; i < 2 * QueueState.MAX_AT_ONCE + 10; i++) {
+      ask("");
+    }
+    StateReader reader = new StateReader(keys, store);
+    for (int left : new int[] {QueueState.MAX_AT_ONCE + 10, 10, 0}) {
+      apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
+      assertThat(reader.placesAskedBy(HOLDER)).hasSize(left);
+    }
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void aProcessThatIsAbsentKeepsWhatItMayUseForAsLongAsItWasToldThoughTheQueueSaysLessByNow() {
+    put(QueueLimits.atMost(1));
+    long running = ask("");
+    ask("");
+    ask("");
+    long laterMs = NOW_MS + 10_000;
+    apply(new Command.PutQueue(laterMs, new Request.PutQueue("q", QueueLimits.atMost(2).withKeptFor(Duration.ofSeconds(5)), false, "less")));
+    StateReader reader = new StateReader(keys, store);
+
+    apply(new Command.LosePlaces(laterMs + 1_999, List.of(HOLDER)));
+    assertThat(reader.placesAskedBy(HOLDER)).hasSize(3);
+    for (long atMs : new long[] {laterMs + 2_000, NOW_MS + 59_999}) {
+      apply(new Command.LosePlaces(atMs, List.of(HOLDER)));
+      assertThat(reader.placesAskedBy(HOLDER)).containsOnlyKeys(running);
+    }
+    apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
+    assertThat(reader.placesAskedBy(HOLDER)).isEmpty();
   }
 
   @Test
