@@ -102,7 +102,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.workflows =
         given == null && plan.workload().workflows() > 0
             ? new RandomWorkflows(
-                world, this, marks, leasesHold, plan.workload().retentionMs(), threads, plan.profile() == Profile.OWNERS)
+                world, this, marks, leasesHold, plan.workload().retentionMs(), threads, plan.profile() == Profile.OWNERS,
+                plan.workload().owners())
             : null;
     this.engines = given == null ? workflows : given;
   }

@@ -1,11 +1,13 @@
 package io.raftoral.simulation.plan;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that determines a run. The same plan gives the same run, bit for bit, on every machine.
@@ -172,6 +174,7 @@ public record SimPlan(
    * @param retentionMs how long workflows are kept that are over, after which their ids are used again; 0 for ever
    * @param questions how much of what it must be capable of the healed cluster is asked to show; 0 for everything
    * @param queued how many workflows wait in a queue, beside the others; 0 without one
+   * @param owners which nodes act for workflows; null if the seed decides
    */
   public record Workload(
       int clients,
@@ -184,7 +187,8 @@ public record SimPlan(
       int schedules,
       @JsonSetter(nulls = Nulls.AS_EMPTY) long retentionMs,
       @JsonSetter(nulls = Nulls.AS_EMPTY) int questions,
-      @JsonSetter(nulls = Nulls.AS_EMPTY) int queued) {
+      @JsonSetter(nulls = Nulls.AS_EMPTY) int queued,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable OwnerPolicy owners) {
 
     /** A few clients that keep the cluster busy. */
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
@@ -199,43 +203,62 @@ public record SimPlan(
         int valueBytes,
         int workflows,
         int schedules) {
-      this(clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, 0, 0, 0);
+      this(clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, 0, 0, 0, null);
     }
 
     /** The same with other numbers of clients and operations. */
     public Workload limited(int newClients, int newOperations) {
       return new Workload(
-          newClients, newOperations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, queued);
+          newClients, newOperations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, queued, owners);
     }
 
     /** The same with another number of workflows. */
     public Workload withWorkflows(int newWorkflows) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, newWorkflows, schedules, retentionMs, questions, queued);
+          clients, operations, thinkMs, keys, readPercent, valueBytes, newWorkflows, schedules, retentionMs, questions, queued, owners);
     }
 
     /** The same with another number of schedules. */
     public Workload withSchedules(int newSchedules) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, newSchedules, retentionMs, questions, queued);
+          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, newSchedules, retentionMs, questions, queued, owners);
     }
 
     /** The same with another time for which workflows are kept that are over; 0 for ever. */
     public Workload withRetentionMs(long newRetentionMs) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, newRetentionMs, questions, queued);
+          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, newRetentionMs, questions, queued, owners);
     }
 
     /** The same with another number of questions at the end; 0 for all. */
     public Workload withQuestions(int newQuestions) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, newQuestions, queued);
+          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, newQuestions, queued, owners);
     }
 
     /** The same with another number of workflows that wait in a queue. */
     public Workload withQueued(int newQueued) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, newQueued);
+          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, newQueued, owners);
+    }
+
+    /** The same with a policy that the seed does not decide. */
+    public Workload withOwners(OwnerPolicy newOwners) {
+      return new Workload(
+          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, queued, newOwners);
+    }
+  }
+
+  /** Which nodes act for workflows, as every process of a plan asks for it. */
+  public enum OwnerPolicy {
+    /** The leader acts for all. */
+    LEADER,
+    /** Each node acts for a share. */
+    EVERY_NODE;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 

@@ -5,6 +5,7 @@ import io.raftoral.simulation.check.Invariant.Violation;
 import io.raftoral.simulation.plan.PlanJson;
 import io.raftoral.simulation.plan.PlanShrinker;
 import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.trace.Describe;
 import io.raftoral.simulation.trace.HtmlTimeline;
 import io.raftoral.simulation.trace.Trace;
@@ -38,7 +39,9 @@ public final class FailureReport {
     public String text() {
       SimPlan plan = small.plan();
       Violation violation = Objects.requireNonNull(small.violation());
-      return "FAILED seed " + plan.seed() + " (profile " + plan.profile() + ", " + plan.nodes() + " nodes): " + violation
+      OwnerPolicy owners = plan.workload().owners();
+      return "FAILED seed " + plan.seed() + " (profile " + plan.profile() + (owners == null ? "" : ", owners " + owners) + ", "
+          + plan.nodes() + " nodes): " + violation
           + "\n\nshrunk from " + original.plan().faults().size() + " faults to " + plan.faults().size() + ":\n"
           + faults(plan)
           + "\nlast events, without heartbeats:\n"
@@ -77,8 +80,10 @@ public final class FailureReport {
     if (again.violation() == null) {
       throw new IllegalStateException("plan of seed " + small.seed() + " failed once and passes now: not deterministic");
     }
-    Path planFile = directory.resolve("seed-" + small.seed() + "-" + small.profile() + ".json");
-    Path page = directory.resolve("seed-" + small.seed() + "-" + small.profile() + ".html");
+    OwnerPolicy owners = small.workload().owners();
+    String name = "seed-" + small.seed() + "-" + small.profile() + (owners == null ? "" : "-" + owners);
+    Path planFile = directory.resolve(name + ".json");
+    Path page = directory.resolve(name + ".html");
     PlanJson.write(planFile, small);
     try {
       Files.writeString(page, HtmlTimeline.render(

@@ -6,6 +6,7 @@ import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -95,6 +96,9 @@ public final class RandomWorkflows implements EngineSetup {
 
   private final boolean owned;
 
+  /** Whether the plan asks for owners, which a group in an older format cannot have. */
+  private final boolean needsNewestFormat;
+
   private final Skills skills;
 
   /** How likely the process of a node wants each node to act for a share of the workflows. */
@@ -118,6 +122,7 @@ public final class RandomWorkflows implements EngineSetup {
    * @param leasesHold whether clocks are good enough for leases to be trusted
    * @param retentionMs how long runs are kept that are over, 0 for ever
    * @param owned whether they all have owners, and are busy with side effects from the beginning
+   * @param fixed what every process asks for, null if the seed decides
    */
   public RandomWorkflows(
       World world,
@@ -126,8 +131,10 @@ public final class RandomWorkflows implements EngineSetup {
       boolean leasesHold,
       long retentionMs,
       EngineThreads.Kind threads,
-      boolean owned) {
+      boolean owned,
+      @Nullable OwnerPolicy fixed) {
     this.owned = owned;
+    this.needsNewestFormat = owned || fixed == OwnerPolicy.EVERY_NODE;
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
@@ -136,7 +143,9 @@ public final class RandomWorkflows implements EngineSetup {
     this.journals = new JournalChecks(cluster::violated, order, owners);
     this.ledger = new EffectLedger(world, cluster, journals, owners, leasesHold);
     SimRandom policy = world.random("owners");
-    this.shares = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
+    // Drawn in any case, so that a seed's effects are as slow under either policy.
+    double drawn = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
+    this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
     this.slow = owned || policy.chance(0.3);
     this.retentionMs = retentionMs;
@@ -159,7 +168,7 @@ public final class RandomWorkflows implements EngineSetup {
   /** Plans the starts of {@code count} workflows and the lives of some schedules within a time. */
   public void start(int count, int scheduleCount, long withinMs) {
     // In some clusters a member of an older release never comes up, and the format of their state is never raised.
-    if (owned || upgrade.isPlanned() || world.random("format").chance(0.8)) {
+    if (needsNewestFormat || upgrade.isPlanned() || world.random("format").chance(0.8)) {
       for (int node = 1; node <= cluster.nodes(); node++) {
         upgrade.announce(node);
       }

@@ -9,6 +9,7 @@ import io.raftoral.simulation.plan.PlanGenerator;
 import io.raftoral.simulation.plan.PlanJson;
 import io.raftoral.simulation.plan.PlanShrinker;
 import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.run.FailureReport;
 import io.raftoral.simulation.run.RunResult;
@@ -63,6 +64,12 @@ public final class SimulateCommand implements Callable<Integer> {
       description = "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, owners (default: swarm).")
   private String profile = "swarm";
 
+  @Option(
+      names = "--owners",
+      paramLabel = "leader|every-node",
+      description = "Who acts for workflows, with --profile workflow (default: drawn from the seed).")
+  private @Nullable String owners;
+
   @Option(names = "--time-limit", description = "Stop after this wall-clock time, such as 90s or 10m.")
   private @Nullable String timeLimit;
 
@@ -100,6 +107,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
   private final PrintStream console;
 
+  /** What {@code --owners} says, null without it. */
+  private @Nullable OwnerPolicy policy;
+
   /** The command, speaking to standard output. */
   public SimulateCommand() {
     this(System.out);
@@ -129,6 +139,7 @@ public final class SimulateCommand implements Callable<Integer> {
       if (!log.equals("none") && !log.equals("full")) {
         throw new IllegalArgumentException("--log is none or full, but is " + log);
       }
+      policy = parseOwners();
       String bug = planted;
       if (bug != null) {
         return plantedBugs(bug);
@@ -170,7 +181,8 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private SimPlan plan(long seed, Profile drawn) {
-    return PlanGenerator.generate(seed, drawn, nodes);
+    SimPlan plan = PlanGenerator.generate(seed, drawn, nodes);
+    return policy == null ? plan : plan.withWorkload(plan.workload().withOwners(policy));
   }
 
   private int one(SimPlan plan) {
@@ -257,6 +269,19 @@ public final class SimulateCommand implements Callable<Integer> {
       throw new IllegalArgumentException(
           "no such profile: " + profile + "; there are " + Arrays.toString(Profile.values()), e);
     }
+  }
+
+  private @Nullable OwnerPolicy parseOwners() {
+    if (owners == null) {
+      return null;
+    }
+    if (planted != null || planFile != null || parseProfile() != Profile.WORKFLOW) {
+      throw new IllegalArgumentException("--owners is for seeds of --profile workflow, without --plan and --planted");
+    }
+    return Arrays.stream(OwnerPolicy.values())
+        .filter(known -> known.toString().equals(owners))
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("--owners is leader or every-node, but is " + owners));
   }
 
   private int run(SeedRange range, Profile drawn, long limitNanos, AtomicBoolean interrupted)

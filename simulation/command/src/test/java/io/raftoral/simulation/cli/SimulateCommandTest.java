@@ -2,14 +2,18 @@ package io.raftoral.simulation.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.simulation.plan.PlanGenerator;
 import io.raftoral.simulation.plan.PlanJson;
 import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
+import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -61,6 +65,30 @@ class SimulateCommandTest {
     assertThat(printed()).contains("seed 9:").contains("simulate: ok");
   }
 
+  /** Left to themselves, seed 4 has owners and seed 1 has none. */
+  @Test
+  void ownersOverrulesWhatTheSeedWouldDraw() {
+    assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
+    assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader")).doesNotContain("owners change");
+    assertThat(logOfWorkflows("--seeds", "1")).doesNotContain("owners change");
+    assertThat(logOfWorkflows("--seeds", "1", "--owners", "every-node")).contains("owners change");
+  }
+
+  @Test
+  void planFileKeepsThePolicyOfItsSeed(@TempDir Path directory) {
+    SimPlan drawn = PlanGenerator.generate(1, Profile.WORKFLOW, 0);
+    Path file = directory.resolve("plan.json");
+    PlanJson.write(file, drawn.withWorkload(drawn.workload().withOwners(OwnerPolicy.EVERY_NODE)));
+    assertThat(logOfWorkflows("--plan", file.toString())).isEqualTo(logOfWorkflows("--seeds", "1", "--owners", "every-node"));
+  }
+
+  private String logOfWorkflows(String... arguments) {
+    printed.reset();
+    String[] all = Stream.concat(Stream.of("--profile", "workflow", "--log", "full"), Stream.of(arguments)).toArray(String[]::new);
+    assertThat(run(all)).isZero();
+    return printed();
+  }
+
   @Test
   void fullLogShowsTheElection() {
     assertThat(run("--seeds", "1", "--nodes", "3", "--profile", "crash", "--log", "full")).isZero();
@@ -72,6 +100,8 @@ class SimulateCommandTest {
     assertThat(run("--seeds", "ten")).isEqualTo(5);
     assertThat(run("--seeds", "5..1")).isEqualTo(5);
     assertThat(run("--profile", "chaos")).isEqualTo(5);
+    assertThat(run("--profile", "workflow", "--owners", "some")).isEqualTo(5);
+    assertThat(run("--profile", "owners", "--owners", "leader")).isEqualTo(5);
     assertThat(run("--nodes", "99")).isEqualTo(5);
     assertThat(run("--jobs", "0")).isEqualTo(5);
     assertThat(run("--time-limit", "soon")).isEqualTo(5);
