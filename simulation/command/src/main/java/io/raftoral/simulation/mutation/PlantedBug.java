@@ -58,6 +58,8 @@ public enum PlantedBug {
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
       "an outcome of another thread confirms one's own", new CallAnswers(Names.RUN + "RunHost", "advanced", "isBy", 1)),
   // Workflows with owners.
+  FORMER_OWNER_COUNTS(
+      "an outcome is accepted from an owner whose epoch is over", Profile.OWNERS, new Returns(Names.APPLIER, "fence", 1)),
   RESTART_KEEPS_WORKFLOWS(
       "a node that restarts goes on with the workflows of its former process", Profile.OWNERS, new Sets(Names.HOLDER, "<init>", "life", 1)),
   EVERYBODY_OWNS_EVERYTHING(
