@@ -31,6 +31,7 @@ public final class NodeProcesses implements AutoCloseable {
   private final String[] options;
   private final SortedMap<String, Place> places = new TreeMap<>();
   private final Map<String, NodeProcess> processes = new ConcurrentSkipListMap<>();
+  private final CutNodes cuts = new CutNodes();
 
   /**
    * Where a node is.
@@ -62,7 +63,7 @@ public final class NodeProcesses implements AutoCloseable {
     List<Integer> ports = Stream.generate(FreePorts::next).limit(names.size()).toList();
     for (String name : names) {
       int port = ports.get(places.size());
-      places.put(name, new Place("127.0.0.1:" + port, relayed ? new Relay(port) : null));
+      places.put(name, new Place("127.0.0.1:" + port, relayed ? new Relay(name, port, cuts) : null));
     }
   }
 
@@ -153,13 +154,17 @@ public final class NodeProcesses implements AutoCloseable {
     processes.remove(name);
   }
 
-  /** Cuts the links to a node, or makes them whole. What it sends to others on links of its own still gets through. */
-  public void cut(String name, boolean cut) {
-    Relay relay = place(name).relay();
-    if (relay == null) {
+  /** Cuts a node off from the others, until it is {@linkplain #heal healed}. */
+  public void cut(String name, LinkCut cut) {
+    if (place(name).relay() == null) {
       throw new IllegalStateException("the links of these nodes cannot be cut");
     }
-    relay.cut(cut);
+    cuts.cut(name, cut);
+  }
+
+  /** Ends the cut of a node: what was held back arrives. */
+  public void heal(String name) {
+    cuts.heal(name);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.raftoral.cli.storm;
 
+import io.raftoral.cli.process.LinkCut;
 import io.raftoral.cli.process.NodeProcesses;
 import io.raftoral.cli.text.EventLog;
 import java.io.IOException;
@@ -10,10 +11,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Cuts links and keeps the disk busy, now the one and now the other, as long as nodes are killed. One thread runs it. */
+/** Cuts a node off or keeps the disk busy, now the one and now the other, as long as nodes are killed. One thread runs it. */
 final class Disturbances {
   private static final int MAX_LASTS_MS = 3_000;
   private static final int MAX_PAUSE_MS = 1_000;
+  private static final List<LinkCut> CUTS = List.of(LinkCut.values());
 
   /** So much is written before each sync that those of the nodes have to wait. */
   private static final int BURST_BYTES = 32 * 1024 * 1024;
@@ -53,12 +55,19 @@ final class Disturbances {
   private void cut(long lastsMs) throws InterruptedException {
     List<String> names = nodes.names();
     String victim = names.get(random.nextInt(names.size()));
-    timeline.event("the links to " + victim + " are cut for " + lastsMs + " ms");
-    nodes.cut(victim, true);
+    LinkCut cut = CUTS.get(random.nextInt(CUTS.size()));
+    String what =
+        switch (cut) {
+          case DEAF -> victim + " hears nothing";
+          case MUTE -> victim + " is not heard";
+          case UNREACHABLE -> "the links to " + victim + " are cut";
+        };
+    timeline.event(what + " for " + lastsMs + " ms");
+    nodes.cut(victim, cut);
     try {
       Thread.sleep(lastsMs);
     } finally {
-      nodes.cut(victim, false);
+      nodes.heal(victim);
     }
   }
 

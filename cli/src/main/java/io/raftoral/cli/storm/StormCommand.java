@@ -43,7 +43,7 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
 
   @Option(
       names = "--rough",
-      description = "Also cut links, keep the disk busy, take a node's data away, and replace members, all at once.")
+      description = "Also freeze nodes, cut them off one way, keep the disk busy, take a node's data away, and replace members.")
   private boolean rough;
 
   @Option(
