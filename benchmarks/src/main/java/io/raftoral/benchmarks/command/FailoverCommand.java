@@ -21,7 +21,11 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failover",
     mixinStandardHelpOptions = true,
-    description = "Kill the leader again and again under load, and take the time until another node applies a checkpoint.")
+    description = {
+      "Kill the leader again and again under load, and take the time until another node applies a checkpoint.",
+      "Its nodes share one JVM, and the leader acts for all workflows. For processes with owners, see bench outages: the leader or a"
+          + " follower is killed, frozen or cut off, and its workflows are timed apart from the others'."
+    })
 final class FailoverCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
   private static final int SLEEP_HOURS = 1_000;
@@ -49,7 +53,8 @@ final class FailoverCommand implements Callable<Integer> {
   @Option(
       names = "--election-timeout-ms",
       defaultValue = "500",
-      description = "A follower campaigns after once to twice this (default: ${DEFAULT-VALUE}).")
+      description = "Followers campaign by rank: the first after 1.04 times this, each next one 0.08 times this later"
+          + " (default: ${DEFAULT-VALUE}).")
   private int electionTimeoutMs;
 
   @Option(
@@ -79,7 +84,7 @@ final class FailoverCommand implements Callable<Integer> {
       series(table, histories.getFirst(), each);
     }
     common.print("");
-    common.print("A follower notices after one to two election timeouts without a heartbeat, drawn at random; resume: from the"
+    common.print("The first follower by rank campaigns after 1.04 election timeouts without a heartbeat; resume: from the"
         + " new leader being active to its first checkpoint.");
     return 0;
   }
