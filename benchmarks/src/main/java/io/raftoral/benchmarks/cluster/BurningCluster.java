@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.cluster;
 
+import io.raftoral.benchmarks.cluster.BurningNode.Began;
 import io.raftoral.benchmarks.cluster.BurningNode.Work;
 import io.raftoral.benchmarks.load.CappedProcess;
 import io.raftoral.benchmarks.load.FreePorts;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +28,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Three {@link BurningNode}s and their client. They take what processor they find, but for the time in which they are measured. */
 public final class BurningCluster implements AutoCloseable {
@@ -45,6 +48,14 @@ public final class BurningCluster implements AutoCloseable {
 
   /** What a node has done: so many side effects with so much processor. */
   public record Done(double effects, double cpuSeconds) {}
+
+  /**
+   * A workflow that has had the cluster to itself.
+   *
+   * @param onLeader whether the leader has run its effects, rather than a follower
+   * @param effectNanos from the beginning of each effect to that of the next one
+   */
+  public record Lone(boolean onLeader, List<Long> effectNanos) {}
 
   private BurningCluster(Owners policy, Path directory, List<String> addresses) {
     this.policy = policy;
@@ -98,10 +109,10 @@ public final class BurningCluster implements AutoCloseable {
 
   /** The same with so much of a core for each node. Returns what each has done in a second, by name. */
   public Map<String, Done> measure(Work work, int workflows, double cores, int seconds) throws IOException, InterruptedException {
+    for (CappedProcess node : nodes.values()) {
+      node.cap(cores);
+    }
     try (var _ = new Callers(work, workflows)) {
-      for (CappedProcess node : nodes.values()) {
-        node.cap(cores);
-      }
       TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
       Map<String, Done> before = done();
       long begun = System.nanoTime();
@@ -114,6 +125,23 @@ public final class BurningCluster implements AutoCloseable {
                   name, (_, last) -> new Done((last.effects() - first.effects()) / took, (last.cpuSeconds() - first.cpuSeconds()) / took)));
       return done;
     }
+  }
+
+  /** Runs one workflow of so many effects that do nothing, without a cap. Empty if its owner or the leader has changed meanwhile. */
+  public Optional<Lone> lone(int count) {
+    List<String> leaders = leaders();
+    List<Began> effects = client.start(BurningNode.TIMED, "lone-" + ids.incrementAndGet(), count).result().effects();
+    String owner = effects.getFirst().node();
+    if (leaders.size() != 1 || !leaders.equals(leaders()) || !effects.stream().allMatch(effect -> effect.node().equals(owner))) {
+      return Optional.empty();
+    }
+    List<Long> nanos = IntStream.range(1, count).mapToObj(i -> effects.get(i).nanos() - effects.get(i - 1).nanos()).toList();
+    return Optional.of(new Lone(leaders.contains(owner), nanos));
+  }
+
+  /** Asks without digests, which would keep the nodes busy beside the next workflow. */
+  private List<String> leaders() {
+    return client.clusterStatus(false).nodes().stream().filter(NodeStatus::active).map(NodeStatus::node).toList();
   }
 
   private Map<String, Done> done() throws IOException {
@@ -166,10 +194,15 @@ public final class BurningCluster implements AutoCloseable {
     public void close() throws IOException {
       over = true;
       for (CappedProcess node : nodes.values()) {
+        // Favored nodes without a cap would leave this process no processor to end their workflows with.
+        node.favor(false);
         node.uncap();
       }
       open.forEach(run -> threads.execute(() -> terminate(run)));
       threads.close();
+      for (CappedProcess node : nodes.values()) {
+        node.favor(true);
+      }
     }
   }
 

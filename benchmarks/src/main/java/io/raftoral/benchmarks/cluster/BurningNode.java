@@ -13,6 +13,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -61,6 +63,27 @@ public final class BurningNode {
             return node;
           });
 
+  /** Where and when a side effect began, by the monotonic clock of that node's process. */
+  public record Began(String node, long nanos) {}
+
+  /** The side effects of one workflow, in their order. */
+  public record Timed(List<Began> effects) {}
+
+  /** Runs so many side effects that do nothing. Each begins when the one before is committed: the time between two is what one takes. */
+  public static final WorkflowType<Integer, Timed> TIMED =
+      WorkflowType.of(
+          "timed",
+          1,
+          Integer.class,
+          Timed.class,
+          (context, count) -> {
+            List<Began> effects = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+              effects.add(context.sideEffect("timed", Began.class, effect -> new Began(effect.node(), System.nanoTime())).call());
+            }
+            return new Timed(effects);
+          });
+
   private BurningNode() {}
 
   /** How many side effects a node has run, by what it has left in its directory. */
@@ -82,6 +105,7 @@ public final class BurningNode {
             .dataDir(Path.of(args[2]).resolve(args[0]))
             .owners(Owners.of(args[3]))
             .register(TYPE)
+            .register(TIMED)
             .start();
     NodeStatus status = node.status();
     System.out.println(status.node() + " runs");

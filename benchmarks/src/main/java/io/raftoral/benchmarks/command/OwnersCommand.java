@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Run side effects on three processes with an equal, capped share of processor: on the leader alone, and on every node.",
+      "Then take the time of a lone effect, without the cap: on the leader alone, and where a follower or the leader owns it.",
       "Needs Linux and the right to make control groups."
     })
 final class OwnersCommand implements Callable<Integer> {
@@ -35,6 +37,15 @@ final class OwnersCommand implements Callable<Integer> {
   /** So many workflows are few: their commands have rounds of their own, as those of effects that take long. */
   private static final int FEW = 3;
 
+  /** Enough that each node has some to compute for. More would only wait behind each other's effects. */
+  private static final int COMPUTING_WORKFLOWS = 60;
+
+  /** Enough that the nodes' processors limit the rate, and not the waiting, which allows for 24 000 effects a second. */
+  private static final int WAITING_WORKFLOWS = 240;
+
+  /** Lone workflows of each cluster, at least: ids decide who owns them, and the leader has to get some. */
+  private static final int MIN_TURNS = 30;
+
   @Mixin private CommonOptions common = new CommonOptions();
 
   @Option(
@@ -43,7 +54,11 @@ final class OwnersCommand implements Callable<Integer> {
       description = "How much of a core each process gets (default: ${DEFAULT-VALUE}).")
   private double cores;
 
-  @Option(names = "--workflows", defaultValue = "240", description = "How many run at once (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--workflows",
+      defaultValue = "1200",
+      description = "How many run at once (default: ${DEFAULT-VALUE}). At most " + COMPUTING_WORKFLOWS + " where effects compute for"
+          + " 10 ms, and " + WAITING_WORKFLOWS + " where they wait.")
   private int workflows;
 
   @Option(names = "--seconds", defaultValue = "5", description = "How long each series is counted (default: ${DEFAULT-VALUE}).")
@@ -59,15 +74,18 @@ final class OwnersCommand implements Callable<Integer> {
   private int prewarm;
 
   /** One kind of effect, which computes for so many microseconds, and waits for so many milliseconds. */
-  private record Body(String what, int micros, long sleepMs) {}
+  private record Body(String what, int micros, long sleepMs, int maxWorkflows) {}
 
   private static final List<Body> BODIES =
       List.of(
-          new Body("nothing", 0, 0),
-          new Body("computes 0.1 ms", 100, 0),
-          new Body("computes 1 ms", 1_000, 0),
-          new Body("computes 10 ms", 10_000, 0),
-          new Body("waits 10 ms", 0, 10));
+          new Body("nothing", 0, 0, Integer.MAX_VALUE),
+          new Body("computes 0.1 ms", 100, 0, Integer.MAX_VALUE),
+          new Body("computes 1 ms", 1_000, 0, Integer.MAX_VALUE),
+          new Body("computes 10 ms", 10_000, 0, COMPUTING_WORKFLOWS),
+          new Body("waits 10 ms", 0, 10, WAITING_WORKFLOWS));
+
+  /** What lone effects took, in nanoseconds, by who ran them. */
+  private record LoneTimes(Histogram leaderOnly, Histogram followerOwns, Histogram leaderOwns) {}
 
   /** What a cluster has made of one body: the mean of the rounds, by node. */
   private final class Series {
@@ -94,15 +112,14 @@ final class OwnersCommand implements Callable<Integer> {
       common.print("Nothing is measured: the processor's time cannot be shared out here (" + missing + ").");
       return 1;
     }
-    common.introduce(
-        "Side effects a second of " + workflows + " workflows on three processes with " + cores + " of a core each");
+    common.introduce("Side effects a second on three processes with " + cores + " of a core each");
     double ceiling = (double) bare(BurningCluster.NAMES.size()) / bare(1);
     try (BurningCluster leader = BurningCluster.start(Owners.LEADER, common.newDirectory());
         BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, common.newDirectory())) {
       common.progress().now("warming up");
       warm(leader);
       warm(everyNode);
-      TextTable table = new TextTable(10, "effect", "leader only", "every node", "times", "a second by node");
+      TextTable table = new TextTable(10, "         effect", "workflows", "leader only", "every node", "times", "a second by node");
       common.progress().clear();
       common.print(table.header());
       for (Body body : BODIES) {
@@ -111,15 +128,70 @@ final class OwnersCommand implements Callable<Integer> {
         Series before = new Series();
         Series after = new Series();
         for (int round = 0; round < rounds; round++) {
-          before.add(leader.measure(work, workflows, cores, seconds));
-          after.add(everyNode.measure(work, workflows, cores, seconds));
+          before.add(leader.measure(work, workflowsOf(body), cores, seconds));
+          after.add(everyNode.measure(work, workflowsOf(body), cores, seconds));
         }
         report(table, body, before, after, ceiling);
       }
+      common.print(
+          String.format("Without Raftoral, three such processes compute %.2f times as much as one: no effect can bring more here.", ceiling));
+      common.progress().now("lone effects");
+      lone(leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warms up their workflow's code.
+      report(lone(leader, everyNode, rounds * seconds, MIN_TURNS));
     }
-    common.print(
-        String.format("Without Raftoral, three such processes compute %.2f times as much as one: no effect can bring more here.", ceiling));
     return 0;
+  }
+
+  private int workflowsOf(Body body) {
+    return Math.min(workflows, body.maxWorkflows());
+  }
+
+  /** The clusters take turns, a workflow each, so that both meet the same moods of disk and machine. */
+  private static LoneTimes lone(BurningCluster leader, BurningCluster everyNode, int forSeconds, int minTurns) {
+    LoneTimes times = new LoneTimes(new Histogram(3), new Histogram(3), new Histogram(3));
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(forSeconds);
+    for (int turn = 0; turn < minTurns || System.nanoTime() - endNanos < 0; turn++) {
+      leader.lone(EFFECTS).ifPresent(run -> run.effectNanos().forEach(times.leaderOnly()::recordValue));
+      everyNode
+          .lone(EFFECTS)
+          .ifPresent(run -> run.effectNanos().forEach((run.onLeader() ? times.leaderOwns() : times.followerOwns())::recordValue));
+    }
+    return times;
+  }
+
+  private void report(LoneTimes times) throws IOException {
+    TextTable table = new TextTable(8, "                  run by", "effects", "p50 ms", "p99 ms", "p50 later ms");
+    common.progress().clear();
+    common.print("");
+    common.print("A lone effect that does nothing, from its beginning to that of the next one: one workflow at a time, no cap");
+    common.print(table.header());
+    report(table, "leader only", times.leaderOnly(), times.leaderOnly());
+    report(table, "a follower as its owner", times.followerOwns(), times.leaderOnly());
+    report(table, "the leader as its owner", times.leaderOwns(), times.leaderOnly());
+  }
+
+  private void report(TextTable table, String who, Histogram nanos, Histogram leaderOnly) throws IOException {
+    if (nanos.getTotalCount() == 0 || leaderOnly.getTotalCount() == 0) {
+      common.print(table.row(who, CommonOptions.count(nanos.getTotalCount()), "-", "-", "-"));
+      return;
+    }
+    double p50 = nanos.getValueAtPercentile(50) / 1e6;
+    double p99 = nanos.getValueAtPercentile(99) / 1e6;
+    double later = p50 - leaderOnly.getValueAtPercentile(50) / 1e6;
+    common.print(
+        table.row(
+            who,
+            CommonOptions.count(nanos.getTotalCount()),
+            String.format("%.2f", p50),
+            String.format("%.2f", p99),
+            String.format("%+.2f", later)));
+    common.record(
+        CommonOptions.figures("owners-lone")
+            .put("run_by", who)
+            .put("effects", nanos.getTotalCount())
+            .put("p50_ms", p50)
+            .put("p99_ms", p99)
+            .put("p50_later_ms", later));
   }
 
   /** Effects that take long would never make the engine's code hot, as it is in a service: here all run without their computing. */
@@ -127,7 +199,7 @@ final class OwnersCommand implements Callable<Integer> {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       Body body = BODIES.get(i % BODIES.size());
-      cluster.warm(new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()), i % 2 == 0 ? workflows : FEW, 2);
+      cluster.warm(new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()), i % 2 == 0 ? workflowsOf(body) : FEW, 2);
     }
   }
 
@@ -137,6 +209,7 @@ final class OwnersCommand implements Callable<Integer> {
     common.print(
         table.row(
             body.what(),
+            CommonOptions.count(workflowsOf(body)),
             CommonOptions.count(before.perSecond()),
             CommonOptions.count(after.perSecond()),
             String.format("%.2f", times),
@@ -144,6 +217,7 @@ final class OwnersCommand implements Callable<Integer> {
     common.record(
         CommonOptions.figures("owners")
             .put("effect", body.what())
+            .put("workflows", workflowsOf(body))
             .put("cores", cores)
             .put("leader_only", before.perSecond())
             .put("every_node", after.perSecond())

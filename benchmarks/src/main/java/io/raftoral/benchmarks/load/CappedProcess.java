@@ -40,6 +40,11 @@ public final class CappedProcess implements AutoCloseable {
     share.uncap();
   }
 
+  /** Whether other processes, this one included, leave the processor to it. They do at first. */
+  public void favor(boolean favored) throws IOException {
+    share.favor(favored);
+  }
+
   /** How much processor it has taken. */
   public double cpuSeconds() {
     return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;

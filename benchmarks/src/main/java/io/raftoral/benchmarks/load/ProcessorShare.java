@@ -39,11 +39,20 @@ public final class ProcessorShare implements AutoCloseable {
     ProcessorShare share = new ProcessorShare((second ? ROOT : ROOT.resolve("cpu")).resolve("raftoral-bench-" + name), second);
     Files.createDirectory(share.group);
     try {
-      share.write(second ? "cpu.weight" : "cpu.shares", second ? "10000" : "262144");
+      share.favor(true);
       return share;
     } catch (IOException notAllowed) {
       share.close();
       throw notAllowed;
+    }
+  }
+
+  /** Whether others leave the processor to the group, or it has the weight of any process. */
+  public void favor(boolean favored) throws IOException {
+    if (second) {
+      write("cpu.weight", favored ? "10000" : "100");
+    } else {
+      write("cpu.shares", favored ? "262144" : "1024");
     }
   }
 
