@@ -1,0 +1,112 @@
+package io.raftoral.examples.embed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.examples.embed.EmbeddingExample.Order;
+import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.node.Measured;
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three instances of the README's service, as a newcomer starts them: nobody waits for a leader or for shares. */
+@Timeout(120)
+class CheckoutServiceTest {
+  private static final List<String> NAMES = List.of("n1", "n2", "n3");
+  private static final int ORDERS = 19;
+
+  private final Map<String, CheckoutService> services = new ConcurrentHashMap<>();
+
+  /** The node of each charge. */
+  private final Queue<String> charges = new ConcurrentLinkedQueue<>();
+
+  @AfterEach
+  void closeServices() {
+    services.values().forEach(CheckoutService::close);
+  }
+
+  @Test
+  void everyInstanceChargesSomeOfNineteenOrdersOnTheFirstTry(@TempDir Path data) throws Exception {
+    Map<String, String> addresses = new TreeMap<>();
+    NAMES.forEach(name -> addresses.put(name, "127.0.0.1:" + FreePorts.next()));
+    String peers = addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
+    List<CheckoutService> started =
+        atOnce(
+            addresses.entrySet().stream()
+                .<Callable<CheckoutService>>map(node -> () -> start(node.getKey(), node.getValue(), peers, data))
+                .toList());
+
+    List<String> receipts =
+        atOnce(
+            IntStream.rangeClosed(1, ORDERS)
+                .<Callable<String>>mapToObj(id -> () -> started.get(id % NAMES.size()).checkout(new Order("" + id, 1999)))
+                .toList());
+
+    assertThat(receipts).doesNotHaveDuplicates().allMatch(receipt -> receipt.startsWith("receipt for 1999 cents"));
+    assertThat(charges).hasSizeGreaterThanOrEqualTo(ORDERS).containsAll(NAMES);
+  }
+
+  /** The service keeps its node to itself, and a journal does not say who ran an effect: this listens where metrics do. */
+  private CheckoutService start(String name, String listen, String peers, Path data) throws ReflectiveOperationException {
+    CheckoutService service = new CheckoutService(name, listen, peers, data.resolve(name));
+    services.put(name, service);
+    Field node = CheckoutService.class.getDeclaredField("node");
+    node.setAccessible(true);
+    ((Measured) node.get(service)).latencies().tell(this, new ChargeRecorder(name, charges));
+    return service;
+  }
+
+  private static <T> List<T> atOnce(List<Callable<T>> tasks) throws InterruptedException, ExecutionException {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<T> results = new ArrayList<>();
+      for (Future<T> result : threads.invokeAll(tasks)) {
+        results.add(result.get());
+      }
+      return results;
+    }
+  }
+
+  /** Notes the name of its node for each side effect that completes there. The charge is the only one. */
+  private record ChargeRecorder(String node, Queue<String> charges) implements LatencyRecorder {
+    @Override
+    public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
+      if (end == EffectEnd.COMPLETED) {
+        charges.add(node);
+      }
+    }
+
+    @Override
+    public void runEnded(String workflowType, RunStatus status, long millis) {}
+
+    @Override
+    public void requestEnded(String operation, String outcome, long nanos) {}
+
+    @Override
+    public void commandApplied(long nanos) {}
+
+    @Override
+    public void synced(long nanos) {}
+
+    @Override
+    public void paused(long nanos) {}
+  }
+}
