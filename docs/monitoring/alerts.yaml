@@ -90,8 +90,29 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} runs wait in queue {{ $labels.queue }} of {{ $labels.cluster }}, and none begins"
+          summary: "{{ $value }} runs or side effects wait in queue {{ $labels.queue }} of {{ $labels.cluster }}, and none begins"
           action: "raftoral queue describe {{ $labels.queue }} says whether it is paused, and which runs have its places."
+
+      - alert: RaftoralQueueFallsBehind
+        # One in which nothing begins has the alert above. A batch that is put in at once and takes hours fires this one too:
+        # leave its queue out.
+        expr: >-
+          max by (cluster, queue) (raftoral_queue_oldest_seconds) > 900
+          and max by (cluster, queue) (raftoral_queue_oldest_seconds) > max by (cluster, queue) (raftoral_queue_oldest_seconds offset 10m)
+          and max by (cluster, queue) (increase(raftoral_queue_begun_total[15m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The oldest in queue {{ $labels.queue }} of {{ $labels.cluster }} has waited for {{ $value | humanizeDuration }}, and the wait grows"
+          action: "raftoral queue describe {{ $labels.queue }} has its limits, its rate and who waits longest. Raise the limits, or start less."
+
+      - alert: RaftoralQueueFills
+        expr: max by (cluster, queue) (raftoral_queue_waiting) / max by (cluster, queue) (raftoral_queue_capacity) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full: a full one refuses starts"
+          action: "raftoral queue describe {{ $labels.queue }} says what holds it back. Let more begin, or more wait, with raftoral queue put."
 
       - alert: RaftoralRunsStuck
         expr: raftoral_engine_runs_stuck > 0

@@ -39,6 +39,8 @@ tests:
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="mail"}', values: "30+0x600"}
       - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="mail"}', values: "0+9x600"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n1", queue="mail"}', values: "1000+0x600"}
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", queue="mail"}', values: "200+0x600"}
       - {series: 'raftoral_engine_effects_oldest_seconds{cluster="c", node="n1"}', values: "30+0x600"}
       - {series: 'raftoral_warnings{cluster="c", node="n1"}', values: "0+0x100 1+0x5 0+0x494"}
       - {series: 'raftoral_disk_low{cluster="c", node="n1"}', values: "0+0x600"}
@@ -216,3 +218,43 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftoralEffectsFail", type="Payout"}', value: 1}
           - {labels: '{alertname="RaftoralRunsFail", type="Payout"}', value: 1}
+
+  - name: queues that fall behind or fill up, and those that only look so
+    interval: 1m
+    input_series:
+      # The wait grows, while the process that reports it is replaced.
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", instance="a", queue="behind"}', values: "0+30x84 stale"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", instance="a", queue="behind"}', values: "0+9x84 stale"}
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", instance="b", queue="behind"}', values: "_x85 2550+30x20"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", instance="b", queue="behind"}', values: "_x85 765+9x20"}
+      # The wait is long and shrinks, or grows and is short.
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", queue="recovers"}', values: "9000-30x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="recovers"}', values: "0+9x100"}
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", queue="short"}', values: "0+5x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="short"}', values: "0+9x100"}
+      # Nothing begins: one alert is enough.
+      - {series: 'raftoral_queue_oldest_seconds{cluster="c", node="n1", queue="paused"}', values: "0+60x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="paused"}', values: "7+0x100"}
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="paused"}', values: "3+0x100"}
+      # Two nodes report the same queues.
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="full"}', values: "0+1x100"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n1", queue="full"}', values: "100+0x100"}
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n2", queue="full"}', values: "0+1x100"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n2", queue="full"}', values: "100+0x100"}
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="half"}', values: "50+0x100"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n1", queue="half"}', values: "100+0x100"}
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n2", queue="half"}', values: "50+0x100"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n2", queue="half"}', values: "100+0x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="full"}', values: "0+9x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="half"}', values: "0+9x100"}
+      # Full for two minutes.
+      - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="burst"}', values: "0+0x88 100 100 0+0x9"}
+      - {series: 'raftoral_queue_capacity{cluster="c", node="n1", queue="burst"}', values: "100+0x100"}
+      - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="burst"}', values: "0+9x100"}
+    promql_expr_test:
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="RaftoralQueueFallsBehind", queue="behind"}', value: 1}
+          - {labels: '{alertname="RaftoralQueueFills", queue="full"}', value: 1}
+          - {labels: '{alertname="RaftoralQueueStands", queue="paused"}', value: 1}

@@ -387,9 +387,13 @@ public final class RaftoralMetrics implements MeterBinder {
 
   private static void queue(Binding to, String name) {
     Tags tags = Tags.of("queue", name);
-    to.gauge("raftoral.queue.waiting", "", "Runs that wait in a queue", tags, now -> of(now, name, QueueDescription::waiting));
-    to.gauge("raftoral.queue.running", "", "Runs that a queue has let begin", tags, now -> of(now, name, QueueDescription::running));
-    to.counter("raftoral.queue.begun", "", "Runs that have begun", tags, now -> of(now, name, QueueDescription::begun));
+    to.gauge(
+        "raftoral.queue.waiting", "", "Runs and side effects that wait in a queue", tags, now -> of(now, name, QueueDescription::waiting));
+    to.gauge("raftoral.queue.capacity", "", "How many may wait in a queue", tags, now -> of(now, name, queue -> queue.limits().waiting()));
+    to.gauge(
+        "raftoral.queue.running", "", "Runs and side effects that have a place of a queue", tags,
+        now -> of(now, name, QueueDescription::running));
+    to.counter("raftoral.queue.begun", "", "Runs and side effects that have begun", tags, now -> of(now, name, QueueDescription::begun));
     to.gauge(
         "raftoral.queue.oldest", "seconds", "How long the first of those that wait has waited", tags,
         now -> of(now, name, RaftoralMetrics::oldestSeconds));

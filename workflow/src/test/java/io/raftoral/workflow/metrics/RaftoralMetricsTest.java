@@ -113,6 +113,7 @@ class RaftoralMetricsTest {
     registry.clear();
     try (RaftoralNode node = measured()) {
       assertThat(gauge("raftoral.queue.waiting")).isEqualTo(1);
+      assertThat(gauge("raftoral.queue.capacity")).isEqualTo((double) QueueLimits.DEFAULT_WAITING);
       node.client().queues().resume("q");
       awaitMeter().until(() -> registry.get("raftoral.queue.begun").functionCounter().count() == 1);
       awaitMeter().until(() -> gauge("raftoral.queue.running") + gauge("raftoral.queue.oldest") == 0);
