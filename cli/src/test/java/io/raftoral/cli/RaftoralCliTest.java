@@ -80,6 +80,12 @@ class RaftoralCliTest {
   }
 
   @Test
+  void aLabelHasToBeAName(@TempDir Path directory) {
+    assertThat(run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:0", "--data", directory + "/n1", "--label", "big gpu")).isEqualTo(2);
+    assertThat(err.toString()).startsWith("raftoral: label name \"big gpu\": only letters");
+  }
+
+  @Test
   void withJsonTheRefusalIsJsonToo() {
     assertThat(run("workflow", "result", "x", "--peers", "nonsense", "--json")).isEqualTo(2);
     assertThat(out.toString()).startsWith("{\"error\":\"usage\",\"message\":\"--peers: ");

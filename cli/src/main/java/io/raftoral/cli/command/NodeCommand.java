@@ -16,6 +16,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,13 @@ public final class NodeCommand implements Callable<Integer> {
         "Every node does as soon as all nodes of the cluster have this option."
       })
   private String owners = Owners.LEADER.toString();
+
+  @Option(
+      names = "--label",
+      paramLabel = "NAME",
+      split = ",",
+      description = "What this node has and some workflow types need, such as gpu. May be repeated.")
+  private List<String> labels = List.of();
 
   @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
   private String cluster = "raftoral";
@@ -171,6 +179,7 @@ public final class NodeCommand implements Callable<Integer> {
             .cluster(cluster)
             .logStore(logStore())
             .owners(owners())
+            .label(labels.toArray(String[]::new))
             .listener(new LoggingListener(failed));
     if (peers == null && join == null) {
       throw new UsageException("give --peers with all nodes of a new cluster, or --join with some of one that exists");

@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "status",
     description = {
-      "Show every node: role, share of the workflows, term, log indexes, and a digest of its replicated state.",
+      "Show every node: role, share of the workflows, term, log indexes, a digest of its replicated state, and labels.",
       "Digests are equal on all nodes at equal indexes."
     },
     mixinStandardHelpOptions = true)
@@ -114,6 +114,8 @@ final class StatusCommand implements Callable<Integer> {
           .put("freeDiskBytes", node.freeDiskBytes() < 0 ? null : node.freeDiskBytes())
           .put("console", node.console())
           .put("format", node.format() == 0 ? null : node.format());
+      ArrayNode labels = shown.putArray("labels");
+      node.labels().forEach(labels::add);
       ArrayNode warnings = shown.putArray("warnings");
       node.warnings().forEach(warnings::add);
     }
@@ -167,6 +169,11 @@ final class StatusCommand implements Callable<Integer> {
               Cell.of(node.endedRuns())));
     }
     screen.table(table);
+    for (NodeStatus node : status.nodes()) {
+      if (!node.labels().isEmpty()) {
+        screen.line("Labels of " + node.node() + ": " + String.join(", ", node.labels()));
+      }
+    }
     for (NodeStatus node : status.nodes()) {
       node.warnings().forEach(warning -> screen.line(node.node() + ": " + warning, Tone.BAD));
     }

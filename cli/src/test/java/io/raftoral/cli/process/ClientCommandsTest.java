@@ -247,8 +247,9 @@ class ClientCommandsTest {
       assertThat(node.path("commitIndex").longValue()).isPositive();
       assertThat(node.path("appliedIndex").longValue()).isPositive();
       assertThat(node.path("stateDigest").stringValue()).matches("[0-9a-f]{64}");
+      assertThat(node.path("labels").valueStream().map(JsonNode::stringValue)).containsExactly("eu", "gpu", "ssd");
     }
-    assertThat(run("cluster", "status").out()).contains("n1", "n2", "n3", "leader", "follower");
+    assertThat(run("cluster", "status").out()).contains("n1", "n2", "n3", "leader", "follower", "Labels of n2: eu, gpu, ssd\n");
   }
 
   @Test

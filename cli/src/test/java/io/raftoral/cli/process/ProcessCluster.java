@@ -26,7 +26,7 @@ final class ProcessCluster implements AutoCloseable {
   private int starts;
 
   ProcessCluster(Path directory, String effectsUrl) {
-    nodes = new NodeProcesses(directory, HEAP_MB, "--effects-url", effectsUrl);
+    nodes = new NodeProcesses(directory, HEAP_MB, "--effects-url", effectsUrl, "--label", "ssd,gpu", "--label", "eu");
     client = new CommandLineClient(nodes.peers());
   }
 

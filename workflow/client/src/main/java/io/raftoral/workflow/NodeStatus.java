@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param share for which part of the workflows it acts, from 0 to 1; see {@link Owners}
  * @param format what log and state may hold, as a number that rises once every member runs a release that knows a newer one; 0 for
  *     nodes of older releases
+ * @param labels what it was started with as {@link NodeBuilder#label}, sorted; empty for nodes of older releases
  */
 public record NodeStatus(
     String node,
@@ -42,9 +43,10 @@ public record NodeStatus(
     long blockedRuns,
     @Nullable String console,
     double share,
-    int format) {
+    int format,
+    List<String> labels) {
 
-  /** The status of a node that acts for all workflows if it is active, and for none otherwise, and does not tell the format. */
+  /** The status of a node that acts for all workflows if it is active, and for none otherwise, and tells neither format nor labels. */
   public NodeStatus(
       String node,
       String address,
@@ -66,7 +68,7 @@ public record NodeStatus(
       @Nullable String console) {
     this(
         node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
-        endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, active ? 1 : 0, 0);
+        endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, active ? 1 : 0, 0, List.of());
   }
 
   /** The status of a node that does not know how its clock is, and has no console. */
@@ -91,9 +93,10 @@ public record NodeStatus(
         endedRuns, freeDiskBytes, warnings, null, 0, null);
   }
 
-  /** Copies {@code warnings}. */
+  /** Copies the lists. */
   public NodeStatus {
     warnings = List.copyOf(warnings);
+    labels = List.copyOf(labels);
   }
 
   /** The status of a node that reports neither disk nor warnings. */

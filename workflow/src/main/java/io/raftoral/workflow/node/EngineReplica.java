@@ -23,6 +23,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -59,6 +60,7 @@ final class EngineReplica implements Replica {
   private final CertificateWatch certificates;
   private final NettyTransport transport;
   private final @Nullable String console;
+  private final List<String> labels;
   private final Executor workers;
 
   /**
@@ -79,6 +81,7 @@ final class EngineReplica implements Replica {
       CertificateWatch certificates,
       NettyTransport transport,
       @Nullable String console,
+      Set<String> labels,
       Executor workers) {
     this.engine = engine;
     resultsDiffer = engine.views().resultsDiffer();
@@ -91,6 +94,7 @@ final class EngineReplica implements Replica {
     this.certificates = certificates;
     this.transport = transport;
     this.console = console;
+    this.labels = labels.stream().sorted().toList();
     this.workers = workers;
   }
 
@@ -319,7 +323,8 @@ final class EngineReplica implements Replica {
         engineStatus.blockedRuns(),
         console,
         engineStatus.share(),
-        engine.views().format());
+        engine.views().format(),
+        labels);
   }
 
   /** What an operator should know of this node. */

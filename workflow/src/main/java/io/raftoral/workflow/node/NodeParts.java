@@ -183,7 +183,7 @@ final class NodeParts {
       replica =
           new EngineReplica(
               engine, group, members, changes, directory.identity(), disk, clock, certificates, transport, console,
-              requestThreads.workers());
+              settings.labels(), requestThreads.workers());
       server =
           new RequestServer(
               replica,

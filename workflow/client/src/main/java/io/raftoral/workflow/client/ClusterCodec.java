@@ -184,7 +184,8 @@ final class ClusterCodec {
             .setBlockedRuns(status.blockedRuns())
             .addAllWarnings(status.warnings())
             .setShare(status.share())
-            .setFormat(status.format());
+            .setFormat(status.format())
+            .addAllLabels(status.labels());
     if (status.clockAheadMs() != null) {
       out.setClockAheadMs(status.clockAheadMs());
     }
@@ -221,7 +222,8 @@ final class ClusterCodec {
         in.getBlockedRuns(),
         in.hasConsole() ? in.getConsole() : null,
         in.hasShare() ? in.getShare() : in.getActive() ? 1 : 0,
-        in.getFormat());
+        in.getFormat(),
+        in.getLabelsList());
   }
 
   static ClientProto.ClusterStatus encode(ClusterStatus status) {
