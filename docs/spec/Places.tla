@@ -23,6 +23,7 @@ On(rule) == rule \notin Off
 
 VARIABLES
   waiting, has,  \* replicated state: the process's questions without a place, and with one
+  late,       \* replicated state: its places that came late, while it has not been heard since
   others,     \* replicated state: how many places other processes have
   seen,       \* replicated state: age of the process's last sign of life
   sent,       \* commands under way. They are applied in any order, late or never
@@ -35,7 +36,7 @@ VARIABLES
   dead,
   calls,      \* how many calls of this process the service is working on, by age
   leaps       \* how many are left
-state == <<waiting, has, others, seen>>
+state == <<waiting, has, late, others, seen>>
 process == <<place, began, lent, heard, allowed, dead>>
 vars == <<state, sent, events, process, calls, leaps>>
 
@@ -47,10 +48,10 @@ Third(silence) == IF On("silence") THEN silence \div 3 ELSE silence \div 2
 Stale == Third(Max(Silence, Before)) + 1
 Msg(kind, n) == [kind |-> kind, n |-> n]      \* n is a question's number; of "seen", an age
 Begun(i) == place[i] \in {"runs", "kept"}
-Unbegun == {i \in Number : place[i] \in {"asked", "given"}}
+Unbegun == {i \in Number : place[i] \in {"asked", "late", "given"}}
 
 Init ==
-  /\ waiting = {} /\ has = {} /\ others = 0 /\ seen = 0
+  /\ waiting = {} /\ has = {} /\ late = {} /\ others = 0 /\ seen = 0
   /\ sent = {} /\ events = <<>>
   /\ place = [i \in Number |-> "new"] /\ began = [i \in Number |-> 0] /\ lent = {}
   /\ heard = (IF Before = 0 THEN Stale ELSE 0) /\ allowed = (IF Before = 0 THEN Silence ELSE Before)
@@ -63,41 +64,45 @@ Tick ==
   /\ events' = [k \in DOMAIN events |-> IF events[k].kind = "seen" THEN Msg("seen", Old(events[k].n, Stale)) ELSE events[k]]
   /\ began' = [i \in Number |-> IF Begun(i) THEN Old(began[i], Max(KeptFor, Takes)) ELSE 0]
   /\ calls' = [age \in DOMAIN calls |-> IF age = 0 THEN 0 ELSE calls[age - 1]]
-  /\ UNCHANGED <<waiting, has, others, sent, place, lent, allowed, dead, leaps>>
+  /\ UNCHANGED <<waiting, has, late, others, sent, place, lent, allowed, dead, leaps>>
 Leap ==             \* while a body runs, a command carries the time of a clock that is ahead
   /\ \E i \in Number : Begun(i)
   /\ leaps > 0 /\ leaps' = leaps - 1 /\ seen' = Old(seen, Silence)
-  /\ UNCHANGED <<waiting, has, others, sent, events, process, calls>>
+  /\ UNCHANGED <<waiting, has, late, others, sent, events, process, calls>>
 
 -----------------------------------------------------------------------------
 (* The applier: PlaceState. Of two signs of life or losses in a row only the  *)
 (* later one is told, which permits whatever the earlier one does.            *)
 Tell(event) ==
   LET last == Len(events)
-      same == last > 0 /\ event.kind # "given" /\ events[last].kind = event.kind
+      same == last > 0 /\ event.kind \notin {"given", "late"} /\ events[last].kind = event.kind
   IN events' = IF dead THEN events ELSE IF same THEN [events EXCEPT ![last] = event] ELSE Append(events, event)
 (* A command that was long under way carries an old time, but the group's     *)
-(* clock never goes back.                                                     *)
-Seen == \E age \in 0..seen : seen' = age /\ Tell(Msg("seen", IF age < Stale THEN age ELSE Stale))
+(* clock never goes back. So it is no older than any place that came before.  *)
+Seen ==
+  /\ \E age \in 0..seen : seen' = age /\ Tell(Msg("seen", IF age < Stale THEN age ELSE Stale))
+  /\ late' = (IF On("confirmed") THEN {} ELSE late \cap has')
 Known == waiting \cup has # {}
 Room == Cardinality(has) + others < Running
 
 AskPlace(i) ==
   /\ Msg("ask", i) \in sent /\ sent' = sent \ {Msg("ask", i)}
-  /\ IF i \in waiting \cup has THEN UNCHANGED <<waiting, seen, events>> ELSE waiting' = waiting \cup {i} /\ Seen
   /\ UNCHANGED <<has, others, process, calls, leaps>>
+  /\ IF i \in waiting \cup has THEN UNCHANGED <<waiting, late, seen, events>> ELSE waiting' = waiting \cup {i} /\ Seen
 Give(i) ==          \* in any order and at any time: keys, priorities, rates and pauses only choose
   /\ i \in waiting /\ (On("room") => Room)
-  /\ waiting' = waiting \ {i} /\ has' = has \cup {i} /\ Tell(Msg("given", i))
+  /\ waiting' = waiting \ {i} /\ has' = has \cup {i}
+  /\ \/ Tell(Msg("given", i)) /\ UNCHANGED late       \* either, whatever PROMPT_MS is
+     \/ Tell(Msg("late", i)) /\ late' = late \cup {i}
   /\ UNCHANGED <<others, seen, sent, process, calls, leaps>>
 ReturnPlace(i) ==
   /\ Msg("back", i) \in sent /\ sent' = sent \ {Msg("back", i)}
   /\ waiting' = waiting \ {i} /\ has' = has \ {i}
-  /\ IF i \in waiting \cup has /\ Known' THEN Seen ELSE UNCHANGED <<seen, events>>
+  /\ IF i \in waiting \cup has /\ Known' THEN Seen ELSE late' = late \ {i} /\ UNCHANGED <<seen, events>>
   /\ UNCHANGED <<others, process, calls, leaps>>
 KeepPlaces ==       \* a heartbeat may arrive at any time, or never
-  /\ ~dead /\ IF Known THEN Seen ELSE Tell(Msg("lost", 0)) /\ UNCHANGED seen
   /\ UNCHANGED <<waiting, has, others, sent, process, calls, leaps>>
+  /\ ~dead /\ IF Known THEN Seen ELSE Tell(Msg("lost", 0)) /\ UNCHANGED <<late, seen>>
 (* The leader's DueAlarm. With the rule "since" it does not matter when it    *)
 (* rings, so its command is taken to be under way all the time.               *)
 Alarm ==
@@ -105,17 +110,26 @@ Alarm ==
   /\ UNCHANGED <<state, events, process, calls, leaps>>
 LosePlaces ==
   /\ Known /\ IF On("since") THEN seen >= Silence ELSE Msg("lose", 0) \in sent
-  /\ waiting' = {} /\ has' = {} /\ Tell(Msg("lost", 0)) /\ sent' = sent \ {Msg("lose", 0)}
+  /\ waiting' = {} /\ has' = {} /\ late' = {} /\ Tell(Msg("lost", 0)) /\ sent' = sent \ {Msg("lose", 0)}
   /\ UNCHANGED <<others, seen, process, calls, leaps>>
+(* It has not answered to a late place. That may be found at any time, so the *)
+(* two seconds do not matter. One command may take only some of what it has.  *)
+LoseUnused ==
+  /\ late # {}
+  /\ \E gone \in SUBSET (waiting \cup late) \ {{}} :
+       waiting' = waiting \ gone /\ has' = has \ gone /\ late' = late \ gone
+  /\ Tell(Msg("unused", 0))
+  /\ UNCHANGED <<others, seen, sent, process, calls, leaps>>
 Others ==
   /\ \/ Room /\ others' = others + 1
      \/ others > 0 /\ others' = others - 1
-  /\ UNCHANGED <<waiting, has, seen, sent, events, process, calls, leaps>>
+  /\ UNCHANGED <<waiting, has, late, seen, sent, events, process, calls, leaps>>
 
 -----------------------------------------------------------------------------
 (* The process: Places and LentPlaces. One that lags or is cut off does not   *)
 (* apply, and its commands stay under way. A place that is "given" may also   *)
-(* be spare, or passed on to an effect that has not begun.                    *)
+(* be spare, or passed on to an effect that has not begun. One that is "late" *)
+(* may not be used yet.                                                       *)
 Back(numbers) == sent' = sent \cup {Msg("back", i) : i \in numbers}
 Is(i, what) == place' = [place EXCEPT ![i] = what]
 Over(i) == began' = [began EXCEPT ![i] = 0]
@@ -126,7 +140,7 @@ Ask(i) ==
   /\ Is(i, "asked") /\ sent' = sent \cup {Msg("ask", i)}
   /\ UNCHANGED <<state, events, began, lent, heard, allowed, dead, calls, leaps>>
 Begin(i) ==
-  /\ place[i] = "given" \/ (~On("given") /\ place[i] = "asked")
+  /\ place[i] = "given" \/ (~On("given") /\ place[i] = "asked") \/ (~On("late") /\ place[i] = "late")
   /\ On("heard") => heard <= Third(allowed)
   /\ Is(i, "runs") /\ calls' = [calls EXCEPT ![0] = @ + 1]
   /\ UNCHANGED <<state, sent, events, began, lent, heard, allowed, dead, leaps>>
@@ -155,15 +169,18 @@ GiveBack(i) ==
 Apply ==
   /\ events # <<>> /\ events' = Tail(events)
   /\ LET n == events[1].n
-         dropped == IF On("lost") THEN Unbegun ELSE {}
-     IN CASE events[1].kind = "seen" ->
+         kind == events[1].kind
+         dropped == IF kind = "lost" THEN (IF On("lost") THEN Unbegun ELSE {})
+                    ELSE {i \in Unbegun : place[i] = "asked" \/ (On("lateLost") /\ place[i] = "late")}
+     IN CASE kind = "seen" ->
                /\ heard' = (IF On("stamp") THEN n ELSE 0) /\ allowed' = Silence
-               /\ UNCHANGED <<place, lent, sent>>
-          [] events[1].kind = "given" ->
-               /\ IF place[n] = "asked" THEN Is(n, "given") /\ lent' = lent \cup {n} /\ UNCHANGED sent
+               /\ place' = [i \in Number |-> IF place[i] = "late" THEN "given" ELSE place[i]]
+               /\ UNCHANGED <<lent, sent>>
+          [] kind \in {"given", "late"} ->
+               /\ IF place[n] = "asked" THEN Is(n, kind) /\ lent' = lent \cup {n} /\ UNCHANGED sent
                   ELSE Back(IF place[n] = "done" THEN {n} ELSE {}) /\ UNCHANGED <<place, lent>>
                /\ UNCHANGED <<heard, allowed>>
-          [] events[1].kind = "lost" ->
+          [] kind \in {"lost", "unused"} ->
                /\ place' = [i \in Number |-> IF i \in dropped THEN "done" ELSE place[i]] /\ Back(dropped)
                /\ lent' = (IF On("loans") THEN {} ELSE lent \ dropped)
                /\ UNCHANGED <<heard, allowed>>
@@ -172,7 +189,8 @@ Restore ==          \* a snapshot tells the process of its places, and when it w
   /\ Snapshots /\ events # <<>> /\ events' = <<>>
   /\ LET dropped == IF On("restored") THEN Unbegun \ (waiting \cup has) ELSE {}
      IN /\ place' = [i \in Number |-> IF i \in dropped THEN "done"
-                                      ELSE IF i \in has /\ place[i] = "asked" THEN "given" ELSE place[i]]
+                                      ELSE IF i \notin has \/ place[i] \notin {"asked", "late"} THEN place[i]
+                                      ELSE IF i \in late /\ On("lateRestored") THEN "late" ELSE "given"]
         /\ Back(dropped \cup {i \in waiting \cup has : place[i] = "done"})
         /\ lent' = (IF On("restoredLoans") THEN {} ELSE lent \ dropped)
   /\ IF Known /\ On("restoredSilence") THEN heard' = (IF seen < Stale THEN seen ELSE Stale) /\ allowed' = Silence
@@ -187,7 +205,7 @@ Die ==
   /\ UNCHANGED <<state, allowed, calls, leaps>>
 
 Next ==
-  \/ Tick \/ Leap \/ KeepPlaces \/ Alarm \/ LosePlaces \/ Others
+  \/ Tick \/ Leap \/ KeepPlaces \/ Alarm \/ LosePlaces \/ LoseUnused \/ Others
   \/ \E i \in Number : AskPlace(i) \/ Give(i) \/ ReturnPlace(i)
   \/ Apply \/ Restore \/ Die
   \/ \E i \in Number : Ask(i) \/ Begin(i) \/ Return(i) \/ Interrupt(i) \/ GiveBack(i)
@@ -199,5 +217,8 @@ CallsBelow(age) == IF age = 0 THEN 0 ELSE calls[age - 1] + CallsBelow(age - 1)
 AtMost == CallsBelow(Takes) + others <= Running
 (* To be refuted: others get the place in which a process has died.           *)
 NeverReused == ~(dead /\ others = Running)
+(* To be refuted, with one question: others get a late place long before the  *)
+(* silence is over.                                                           *)
+NeverUnused == ~(place[1] = "late" /\ others = Running /\ seen = 0)
 Lags == Len(events) <= Lag
 =============================================================================
