@@ -263,13 +263,14 @@ final class RunningNode implements RaftoralNode, Measured {
     if (before == State.RUNNING) {
       // Whatever becomes of the transfer, no effect of this node runs any more when it closes.
       parts.engine.stopEffects();
+      // First: it serves no requests any more, and the others need a leader that renews their permits.
+      boolean follows = handOver();
       Ownership ownership = parts.engine.ownership();
       if (ownership.isShared()) {
         drain(Deadline.after(settings.electionTimeout()));
-      }
-      if (handOver() && ownership.owners().inForce() && !ownership.isShared()) {
+      } else if (follows && ownership.owners().inForce()) {
         // Only a leader is to act, so there was nobody to give the workflows to before.
-        ownership.permit().close();
+        ownership.permit().close(false);
         await(() -> !ownership.acts(), Deadline.after(settings.electionTimeout()));
       }
     }

@@ -260,6 +260,55 @@ class EffectLimitsTest extends Scenarios {
   }
 
   @Test
+  void aProcessThatHasLostItsTurnsInPartsDoesNotAskForAllAgainAfterEach() {
+    int runs = 1_200;
+    TestCluster three = cluster(false, 1, effect -> effect);
+    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    IntStream.range(0, runs).forEach(run -> three.submit("w", "w" + run, "\"in\""));
+    three.advance(1_000);
+    long nowMs = three.runtime.nowMs();
+    Command lose = new Command.LosePlaces(nowMs + 2_000, List.of(new Holder(1, 1)));
+    int before = three.node(1).group.proposals();
+
+    // It has stood still meanwhile.
+    for (Command command : List.of(new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")), lose, lose, lose)) {
+      three.append(1, CommandCodec.encode(command), new Unheard());
+    }
+    three.settle();
+
+    assertThat(three.node(1).group.proposals() - before).as("twice at most, each time with what goes back").isBetween(runs, 5 * runs + 10);
+    assertThat(open).hasSize(1);
+    assertThat(bank(three).waiting()).isEqualTo(runs - 1);
+  }
+
+  @Test
+  void anEffectBeginsWhoseProcessIsHeardAfterItHasLostNothing() {
+    TestCluster three =
+        announced(
+            false,
+            type((context, input) -> context.sideEffect("charge", String.class, input.equals("quick") ? _ -> "" : this::charge).withLimit(input).call()));
+    var _ = three.engine(1).requests().execute(new Request.PutQueue("quick", QueueLimits.NONE.withKeptFor(Duration.ofSeconds(5)), false, "q"));
+    put(three, 1);
+    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    three.submit("w", "w1", "\"bank\"");
+    three.submit("w", "w2", "\"quick\"");
+    three.advance(10);
+    // The other queue has left it 7.5 s of silence, which are over between the place and its answer.
+    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    three.advance(7_000);
+    three.append(1, CommandCodec.encode(new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))), new Unheard());
+    three.advance(1_000);
+    three.append(1, CommandCodec.encode(new Command.LosePlaces(three.runtime.nowMs(), List.of(new Holder(1, 1)))), new Unheard());
+    three.settle();
+    assertThat(calls).isEmpty();
+
+    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    three.advance(200);
+
+    assertThat(calls).hasSize(1);
+  }
+
+  @Test
   void aDeadNodesPlaceIsKeptForAsLongAsItsQueueSays() {
     TestCluster three = cluster(false, 1, effect -> effect);
     putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));

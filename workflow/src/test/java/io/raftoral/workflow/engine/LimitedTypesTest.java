@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -284,6 +285,22 @@ class LimitedTypesTest {
     three.advance(5_000);
     assertThat(three.describe(3, "cancelled").summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(three.world.calls()).as("the first effect of each").hasSize(2);
+  }
+
+  @Test
+  void aLongEffectOfOneTypeKeepsNoOtherTypeOnANodeThatCloses() {
+    WorkflowType<String, String> other = WorkflowType.of("render", 1, String.class, String.class, (_, input) -> input);
+    TestCluster three =
+        begun(program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES), other.withRunsOn(WorkflowType.SOME_NODES))));
+    three.world.block();
+    String id = IntStream.range(0, 99).mapToObj(i -> "order-" + i).filter(each -> owner(three, 1, request(each, "l")) == 2).findFirst().orElseThrow();
+    var _ = start(three, 1, id, "l");
+    three.settle();
+
+    var _ = three.engine(2).drained();
+    three.advance(1_000);
+
+    assertThat(three.engine(1).ownership().owners().slots(three.engine(2).ownership().self()).cardinality()).isOne();
   }
 
   @Test

@@ -267,7 +267,7 @@ class OwnersTest {
   }
 
   @Test
-  void nodesThatAllCloseWaitForTheirEffectsAndForNothingElse() {
+  void nodesThatAllCloseWaitForTheEffectsOfAllAndForNothingElse() {
     TestCluster three = three();
     String id = idOf(three, 2, "order-");
     three.world.block();
@@ -276,12 +276,14 @@ class OwnersTest {
     List<Integer> all = List.of(1, 2, 3);
     all.forEach(node -> three.engine(node).drained());
     three.advance(1_000);
-    assertThat(all.stream().filter(node -> three.engine(node).drained())).containsExactly(1, 3);
+    assertThat(all.stream().filter(node -> three.engine(node).drained())).as("the outcome needs a quorum").isEmpty();
 
     three.world.unblock();
     three.world.block();
     three.advance(100);
     assertThat(three.engine(2).drained()).isTrue();
+    three.advance(600);
+    assertThat(all).allMatch(node -> three.engine(node).drained());
     assertThat(three.world.calls()).as("no further effect has begun").hasSize(1);
   }
 

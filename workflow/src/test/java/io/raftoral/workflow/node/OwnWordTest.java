@@ -91,7 +91,7 @@ class OwnWordTest {
         assertForbidden(ask(node, client, announce(2)));
         assertForbidden(ask(node, client, new Request.Strict(announce(2))));
         assertForbidden(ask(node, client, diverged()));
-        assertForbidden(ask(node, client, new Request.AskPermit(new Holder(2, 1), true, true, true, 0)));
+        assertForbidden(ask(node, client, new Request.AskPermit(new Holder(2, 1), true, true, false, true, 0)));
         assertForbidden(ask(node, client, new Request.Bundle(new Holder(2, 1), 1, 1, List.of())));
         assertThat(ask(node, client, new Request.AskMembers(false))).isInstanceOf(Answer.Members.class);
 

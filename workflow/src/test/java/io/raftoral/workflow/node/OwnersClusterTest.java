@@ -10,6 +10,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +139,30 @@ class OwnersClusterTest {
               () -> cluster.node(restarted).client().clusterStatus().nodes().stream().filter(node -> node.share() == 1).toList(),
               all -> all.size() == 1 && all.getFirst().role().equals("leader"));
       assertThat(order(cluster, "one-")).hasSize(1);
+
+      RaftoralNode leader = cluster.leader();
+      CompletableFuture<Void> closing = closeInAnHour(leader);
+      await().atMost(TestCluster.PATIENCE).until(closing::isDone);
+      cluster.stop(leader);
+      assertThat(order(cluster, "next-")).hasSize(1).doesNotContainKey(leader.name());
+    }
+  }
+
+  private static CompletableFuture<Void> closeInAnHour(RaftoralNode node) {
+    return CompletableFuture.runAsync(() -> node.close(Duration.ofHours(1)), task -> Thread.ofPlatform().daemon().start(task));
+  }
+
+  @Test
+  void nodesThatAllCloseAtOnceDoNotWaitForOneAnother() {
+    try (TestCluster cluster = new TestCluster(directory, 3, orders)) {
+      cluster.owners = Owners.EVERY_NODE;
+      cluster.startAll();
+      awaitShares(cluster, 3);
+
+      List<CompletableFuture<Void>> closing = cluster.nodes().stream().map(OwnersClusterTest::closeInAnHour).toList();
+
+      await().atMost(TestCluster.PATIENCE).until(() -> closing.stream().allMatch(CompletableFuture::isDone));
+      assertThat(closing).allSatisfy(closed -> assertThat(closed).isCompleted());
     }
   }
 }

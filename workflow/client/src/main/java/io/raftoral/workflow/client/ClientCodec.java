@@ -166,6 +166,7 @@ public final class ClientCodec {
                   .setHolder(ask.holder().encode())
                   .setLeaving(ask.leaving())
                   .setClosing(ask.closing())
+                  .setBusy(ask.busy())
                   .setUrgent(ask.urgent())
                   .setAppliedIndex(ask.appliedIndex()));
       case Request.Bundle bundle ->
@@ -313,7 +314,8 @@ public final class ClientCodec {
           case ASK_STATISTICS -> new Request.AskStatistics(ClusterCodec.seconds(in.getAskStatistics()));
           case ASK_PERMIT -> {
             ClientProto.AskPermit ask = in.getAskPermit();
-            yield new Request.AskPermit(Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getUrgent(), ask.getAppliedIndex());
+            yield new Request.AskPermit(
+                Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getBusy(), ask.getUrgent(), ask.getAppliedIndex());
           }
           case BUNDLE ->
               new Request.Bundle(
@@ -366,11 +368,11 @@ public final class ClientCodec {
       case Answer.Statistics statistics -> out.setStatistics(ClusterCodec.encode(statistics.statistics()));
       case Answer.Permit permit -> {
         ClientProto.Permit.Builder granted =
-            
-                ClientProto.Permit.newBuilder()
-                    .setVersion(permit.version())
-                    .setGive(permit.give())
-                    .setOf(wrap(permit.of().toByteArray()));
+            ClientProto.Permit.newBuilder()
+                .setVersion(permit.version())
+                .setGive(permit.give())
+                .setOthersBusy(permit.othersBusy())
+                .setOf(wrap(permit.of().toByteArray()));
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
       }
@@ -414,7 +416,8 @@ public final class ClientCodec {
                   in.getPermit().getVersion(),
                   nonNegative("give", in.getPermit().getGive()),
                   in.getPermit().hasTo() ? Holder.decode(in.getPermit().getTo()) : null,
-                  BitSet.valueOf(in.getPermit().getOf().toByteArray()));
+                  BitSet.valueOf(in.getPermit().getOf().toByteArray()),
+                  in.getPermit().getOthersBusy());
           case TAKEN -> new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException("it answers with what only newer releases know: upgrade this program");

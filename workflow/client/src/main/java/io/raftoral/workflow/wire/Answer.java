@@ -248,8 +248,9 @@ public sealed interface Answer {
    * @param give how many slots it is to hand to {@code to}
    * @param to null if it is to give none
    * @param of which ones it may give: of a type that {@code to} can run. If that is empty, any of workflow ids
+   * @param othersBusy whether another process that closes still needs a quorum
    */
-  record Permit(long version, int give, @Nullable Holder to, BitSet of) implements Answer {}
+  record Permit(long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy) implements Answer {}
 
   /**
    * Answers {@link Request.Bundle}.

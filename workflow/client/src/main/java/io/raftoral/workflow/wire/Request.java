@@ -164,10 +164,11 @@ public sealed interface Request {
    *
    * @param leaving whether others are to have the process's workflows, if any can
    * @param closing whether it is about to end, and gives up also what nobody else can run
+   * @param busy whether it closes, and still needs the others for the outcomes of its effects
    * @param urgent whether it has to know at once: otherwise the answer waits for those of others, to share a round of heartbeats
    * @param appliedIndex how far it has applied the log
    */
-  record AskPermit(Holder holder, boolean leaving, boolean closing, boolean urgent, long appliedIndex) implements OfOwner {}
+  record AskPermit(Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex) implements OfOwner {}
 
   /**
    * Commands of its workflows.

@@ -97,12 +97,12 @@ final class Grants {
   /**
    * What was heard of a process last.
    *
-   * @param answered whether it ever got an answer
+   * @param answers how many it has got
    * @param askedForType whether it was last told to give slots of a type
    */
-  private record Heard(long nanos, Request.AskPermit question, ApplyLag lag, boolean answered, boolean askedForType) {
+  private record Heard(long nanos, Request.AskPermit question, ApplyLag lag, long answers, boolean askedForType) {
     Heard answered(boolean forType) {
-      return new Heard(nanos, question, lag, true, forType);
+      return new Heard(nanos, question, lag, answers + 1, forType);
     }
   }
 
@@ -201,7 +201,7 @@ final class Grants {
       if (nowNanos - lag.sinceNanos() > times.stuckMs() * NANOS_PER_MS && owners.holders().contains(holder) && hasHeir(holder)) {
         return CompletableFuture.completedFuture(refused("node " + holder.node() + " is far behind with the log"));
       }
-      heard.put(holder, new Heard(nowNanos, question, lag, before != null && before.answered, before != null && before.askedForType));
+      heard.put(holder, new Heard(nowNanos, question, lag, before == null ? 0 : before.answers, before != null && before.askedForType));
       asked = term;
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -258,17 +258,20 @@ final class Grants {
       return refused("the workflows of " + holder + " go to others");
     }
     heard.put(holder, known.answered(known.askedForType));
-    Placement.Gift gift = owners.inForce() ? gift(holder, known.askedForType) : null;
+    Placement.Gift gift = owners.inForce() ? gift(holder, known) : null;
     heard.put(holder, known.answered(gift != null && !gift.of().isEmpty()));
+    boolean othersBusy = known.question.closing() && present(Request.AskPermit::busy).stream().anyMatch(other -> !other.equals(holder));
     return gift == null
-        ? new Answer.Permit(owners.version(), 0, null, new BitSet())
-        : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of());
+        ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy)
+        : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of(), othersBusy);
   }
 
   /** By turns, if there are both: effects of a type may run for hours in all of its slots. */
-  private Placement.@Nullable Gift gift(Holder giver, boolean wasOfType) {
-    Placement.Gift ofType = Placement.giftOfType(owners, giver, suited(Holder.NOBODY));
-    Placement.Gift ofIds = ofType == null || wasOfType ? Placement.gifts(owners, targets()).get(giver) : null;
+  private Placement.@Nullable Gift gift(Holder giver, Heard known) {
+    // One that closes begins no effects, so no type may wait for another.
+    long firstType = known.question.closing() ? known.answers / 2 : 0;
+    Placement.Gift ofType = Placement.giftOfType(owners, giver, suited(Holder.NOBODY), firstType);
+    Placement.Gift ofIds = ofType == null || known.askedForType ? Placement.gifts(owners, targets()).get(giver) : null;
     return ofIds == null ? ofType : ofIds;
   }
 
@@ -321,7 +324,7 @@ final class Grants {
    */
   private void found() {
     Heard own = heard.get(self);
-    if (!founding && own != null && own.answered && policy.everyNode()) {
+    if (!founding && own != null && own.answers > 0 && policy.everyNode()) {
       founding = true;
       propose(List.of(new Part(new BitSet(), self)), List.of(), index -> {}, () -> founding = false);
     }
@@ -394,7 +397,7 @@ final class Grants {
         (holder, last) -> {
           if (now - last.nanos > 2 * times.silenceMs() * NANOS_PER_MS) {
             forgotten.add(holder);
-          } else if (last.answered
+          } else if (last.answers > 0
               && which.test(last.question)
               && now - last.nanos <= times.presentMs() * NANOS_PER_MS
               && (last.lag.isClose() || owners.holders().contains(holder))

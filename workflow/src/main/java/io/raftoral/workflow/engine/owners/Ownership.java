@@ -183,8 +183,8 @@ public final class Ownership {
     return permit;
   }
 
-  private CompletableFuture<Answer> askLeader(boolean leaving, boolean closing, boolean urgent) {
-    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, urgent, appliedIndex);
+  private CompletableFuture<Answer> askLeader(boolean leaving, boolean closing, boolean busy, boolean urgent) {
+    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex);
     long present = leader;
     if (present == self.node()) {
       return grants.ask(question);

@@ -45,9 +45,10 @@ public final class Permit {
      *
      * @param leaving whether others are to have this process's workflows
      * @param closing whether it is about to end
+     * @param busy whether it waits for effects before that
      * @param urgent whether the answer cannot wait for those of others
      */
-    CompletableFuture<Answer> ask(boolean leaving, boolean closing, boolean urgent);
+    CompletableFuture<Answer> ask(boolean leaving, boolean closing, boolean busy, boolean urgent);
   }
 
   /** Hands slots of this process to others. */
@@ -65,9 +66,10 @@ public final class Permit {
   /** Why others are to have this process's workflows; empty if they are not. */
   private final Set<String> reasonsToLeave = new ConcurrentSkipListSet<>();
 
-  /** When the leader has last named a process that is to get slots, or this one began to close. */
-  private volatile long heirNanos;
+  /** When the leader has last had a use for this process, or that began to close. */
+  private volatile long wantedNanos;
 
+  private volatile boolean busy;
   private volatile boolean closing;
   private volatile boolean stopped;
 
@@ -147,12 +149,14 @@ public final class Permit {
     long askedMs = runtime.nowMs();
     long askedNanos = runtime.nanoTime();
     Futures.whenDone(
-        leader.ask(closing || !reasonsToLeave.isEmpty(), closing, urgent || closing),
+        leader.ask(closing || !reasonsToLeave.isEmpty(), closing, busy, urgent || closing),
         answer -> {
           boolean counts = answer instanceof Answer.Permit permit && granted(new Granted(askedNanos, askedMs, permit.version()));
           told.accept(counts);
+          if (answer instanceof Answer.Permit permit && (permit.give() > 0 || permit.othersBusy())) {
+            wantedNanos = runtime.nanoTime();
+          }
           if (answer instanceof Answer.Permit permit && permit.to() != null && permit.give() > 0) {
-            heirNanos = runtime.nanoTime();
             giver.give(permit.to(), permit.give(), permit.of());
           }
         },
@@ -190,18 +194,23 @@ public final class Permit {
         : now.askedNanos + times.permitMs() * NANOS_PER_MS;
   }
 
-  /** This process is about to end: the leader is asked to whom its workflows go. */
-  public void close() {
+  /**
+   * This process is about to end: the leader is asked to whom its workflows go.
+   *
+   * @param waits whether it waits for effects at present
+   */
+  public void close(boolean waits) {
+    busy = waits;
     if (!closing) {
-      heirNanos = runtime.nanoTime();
+      wantedNanos = runtime.nanoTime();
       closing = true;
       again();
     }
   }
 
-  /** Whether this process closes, and has asked in vain who is to have its workflows: the others close too, or are gone. */
-  public boolean hasNoHeir() {
-    return closing && runtime.nanoTime() - heirNanos > times.presentMs() * NANOS_PER_MS;
+  /** Whether this process closes, nobody takes its workflows, and no other one that closes needs it for a quorum. */
+  public boolean isUnwanted() {
+    return closing && runtime.nanoTime() - wantedNanos > times.presentMs() * NANOS_PER_MS;
   }
 
   /**

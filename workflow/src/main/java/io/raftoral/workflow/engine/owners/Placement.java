@@ -98,13 +98,17 @@ final class Placement {
   /**
    * What a process is to give of the slots that types have of their own; null if nothing. It keeps a fair share of those that it can
    * run.
+   *
+   * @param firstType which one is looked at first; they stand in a circle
    */
-  static @Nullable Gift giftOfType(OwnerTable owners, Holder giver, Suited suited) {
+  static @Nullable Gift giftOfType(OwnerTable owners, Holder giver, Suited suited, long firstType) {
     BitSet all = owners.slots(giver);
     if (all.length() <= OwnerTable.SLOTS) {
       return null;
     }
-    for (TypeVersion type : owners.types()) {
+    List<TypeVersion> types = owners.types();
+    for (int i = 0; i < types.size(); i++) {
+      TypeVersion type = types.get(Math.floorMod(firstType + i, types.size()));
       BitSet own = owners.slots(type);
       own.and(all);
       if (own.isEmpty()) {

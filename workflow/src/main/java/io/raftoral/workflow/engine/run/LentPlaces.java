@@ -355,6 +355,11 @@ final class LentPlaces {
   void close() {
     closed = true;
     endAll();
+    askAll();
+  }
+
+  /** All effects ask that were held back. */
+  void askAll() {
     lines.values().forEach(line -> line.waiting.askAll());
   }
 

@@ -650,7 +650,7 @@ public final class Places implements Lingering.Sender {
         switch (event) {
           case Applied.PlaceGiven answer -> answered(answer, woken);
           case Applied.HolderSeen seen -> seen(seen, woken);
-          case Applied.PlacesLost lost -> lost(lost.all());
+          case Applied.PlacesLost lost -> lost(lost, woken);
           // Others wait for places that may have been lent, or do not any more.
           case Applied.LendingChanged changed -> lent.changed(changed.queue(), changed.lending());
           default -> throw new IllegalStateException(event + " says nothing of places");
@@ -715,10 +715,7 @@ public final class Places implements Lingering.Sender {
     }
     boolean before = isHeard();
     heardMs = seen.seenMs();
-    if (seen.unusedMs() == Long.MAX_VALUE && !unconfirmed.isEmpty()) {
-      unconfirmed.stream().map(asked::get).filter(Objects::nonNull).forEach(woken::add);
-      unconfirmed.clear();
-    }
+    confirmed(woken);
     boolean sooner = seen.keptMs() < silenceMs;
     silenceMs = seen.keptMs();
     if (!before) {
@@ -731,11 +728,26 @@ public final class Places implements Lingering.Sender {
     }
   }
 
+  /** Some places may not wait any more for this process to be heard. */
+  private void confirmed(List<Asked> woken) {
+    unconfirmed.removeIf(
+        number -> {
+          Asked place = asked.get(number);
+          return place == null || place.isGiven() && woken.add(place);
+        });
+  }
+
   /** The group has taken turns and places of this process: their effects have to ask again. What runs goes on. */
-  private void lost(boolean all) {
+  private void lost(Applied.PlacesLost lost, List<Asked> woken) {
     lent.endAll();
-    unconfirmed.clear();
-    asked.values().stream().filter(place -> !place.begun && (all || !place.isGiven())).toList().forEach(this::askAgain);
+    for (long number : lost.numbers().isEmpty() ? List.copyOf(asked.keySet()) : lost.numbers()) {
+      Asked place = asked.get(number);
+      if (place != null && !place.begun) {
+        askAgain(place);
+      }
+    }
+    lent.askAll();
+    confirmed(woken);
   }
 
   /**
@@ -749,23 +761,27 @@ public final class Places implements Lingering.Sender {
       known.keySet().forEach(number -> numbers = Math.max(numbers, number));
       known.keySet().stream().filter(number -> !asked.containsKey(number)).toList().forEach(this::giveBack);
       // One that was given may have been lost since. One that is under way may come as well: nobody will want it.
-      asked.values().stream().filter(place -> !place.begun && !known.containsKey(place.number)).toList().forEach(this::askAgain);
+      asked.values().stream().filter(place -> !place.begun && !agrees(place, known.get(place.number))).toList().forEach(this::askAgain);
     }
     // In between: being heard would let an effect begin in a place that is lost, and a new place may be lost sooner than those before.
     reader.placeHolders().forEach(seen -> hear(seen.holder(), seen));
     heed();
     List<Asked> given = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
-      unconfirmed.clear();
       known.forEach(
           (number, answer) -> {
             Asked place = asked.get(number);
-            if (place != null && answer.given() && !place.isGiven()) {
+            if (place != null && answer.given() && !place.given) {
               given(place, answer, given);
             }
           });
     }
     given.forEach(place -> place.wake.run());
+  }
+
+  /** Whether the state has a place as this process has it, or has given it since. */
+  private static boolean agrees(Asked place, Applied.@Nullable PlaceGiven known) {
+    return known != null && (!place.given || known.given());
   }
 
   /** Nothing is sent any more. */

@@ -394,7 +394,7 @@ public final class Runs {
    * next leader can repeat them. To be asked again until the outcomes of those under way are committed.
    *
    * <p>Where every node acts, no effect begins at all: this process gives its workflows away as soon as nothing of them is under way. If
-   * nobody takes them, it waits for their effects alone.
+   * nobody takes them, it waits for their effects, and for those of others that close.
    *
    * @return whether they are
    */
@@ -403,12 +403,12 @@ public final class Runs {
     boolean shared = ownership.isShared();
     services.lease().drain(shared);
     services.places().leaving();
-    boolean gives = ownership.owners().inForce();
-    if (gives) {
-      ownership.permit().close();
+    boolean busy = ownership.acts() && hosts.values().stream().anyMatch(shared ? RunHost::hasEffectUnderWay : RunHost::owesOutcome);
+    if (!ownership.owners().inForce()) {
+      return !busy;
     }
-    return !ownership.acts()
-        || (!gives || ownership.permit().hasNoHeir()) && hosts.values().stream().noneMatch(shared ? RunHost::hasEffectUnderWay : RunHost::owesOutcome);
+    ownership.permit().close(busy);
+    return !ownership.acts() || !busy && ownership.permit().isUnwanted();
   }
 
   /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */

@@ -116,11 +116,11 @@ public sealed interface Applied {
   record LendingChanged(String queue, Lending lending) implements Applied {}
 
   /**
-   * The process has said nothing for too long: it has lost its turns, and the places that it could not use yet.
+   * The process has said nothing for too long, and has lost places and turns.
    *
-   * @param all whether it may have lost the others too
+   * @param numbers which ones; none if the group knows of no place of the process
    */
-  record PlacesLost(Holder holder, boolean all) implements Applied {}
+  record PlacesLost(Holder holder, List<Long> numbers) implements Applied {}
 
   /** An update has its answer. */
   record Answered(RunInfo info, String requestId, Result answer) implements Applied {}

@@ -109,11 +109,11 @@ final class PlaceHolders {
   /** Of a process that has said nothing, so many are left that it keeps for now. */
   void left(Held held, long asked, long keptMs) {
     held.told = false;
-    set(held, asked, held.seenMs, keptMs, LiveQueue.NEVER);
+    set(held, asked, held.seenMs, keptMs, held.isAbsent(writer.clockMs()) ? LiveQueue.NEVER : held.doubtedMs);
   }
 
-  /** A process that has said nothing has lost so many, and is to lose more at once. */
-  void lostSome(Held held, int fewer) {
+  /** A process has so many fewer, and has said nothing. */
+  void fewer(Held held, int fewer) {
     held.told = false;
     set(held, held.asked - fewer, held.seenMs, held.keptMs, held.doubtedMs);
   }

@@ -58,7 +58,7 @@ final class PlaceState {
     if (held != null) {
       holders.seen(held, 0);
     } else {
-      writer.events.add(new Applied.PlacesLost(k.holder(), true));
+      writer.events.add(new Applied.PlacesLost(k.holder(), List.of()));
     }
   }
 
@@ -96,10 +96,10 @@ final class PlaceState {
         });
     lost.forEach(number -> release(held, number));
     if (!lost.isEmpty()) {
-      writer.events.add(new Applied.PlacesLost(holder, silent));
+      writer.events.add(new Applied.PlacesLost(holder, lost));
     }
     if (lost.size() == QueueState.MAX_AT_ONCE) {
-      holders.lostSome(held, lost.size());
+      holders.fewer(held, lost.size());
     } else {
       // Until its time is over it goes by what it was told, though a queue may keep places for less by now.
       holders.left(held, left[0], silent ? left[1] : held.keptMs());
@@ -233,7 +233,7 @@ final class PlaceState {
     Held held = holders.find(EffectPlace.holder(ref));
     long number = QueueKeys.number(ref);
     if (held != null && release(held, number)) {
-      holders.seen(held, 1);
+      holders.fewer(held, 1);
       writer.events.add(Applied.PlaceGiven.refused(held.holder, number));
     }
   }
