@@ -169,6 +169,71 @@ class RefusedClassesTest {
   }
 
   @DistributedWorkflow
+  static class BadLimits {
+    @SideEffect(limit = "bank", limitKey = "numberOf")
+    void missing(long order) {}
+
+    @SideEffect(limit = "bank", limitKey = "numberOf")
+    void number(String order) {}
+
+    @SideEffect(limit = "bank", limitKey = "textOf")
+    static void alone(String order) {}
+
+    @SideEffect(limit = "bank", limitKey = "itself")
+    String itself(String order) {
+      return order;
+    }
+
+    @SideEffect(limit = "bank", limitKey = "either")
+    void several(String order) {}
+
+    @SideEffect(limitKey = "textOf")
+    void keyed(String order) {}
+
+    @SideEffect(limitPriority = 1)
+    void urgent() {}
+
+    @SideEffect(limit = "bank", limitPriority = 0)
+    void tooUrgent() {}
+
+    @SideEffect(limit = " ")
+    void blank() {}
+
+    public int numberOf(String order) {
+      return order.length();
+    }
+
+    public String textOf(String order) {
+      return order;
+    }
+
+    String either() {
+      return "";
+    }
+
+    String either(String order) {
+      return order;
+    }
+
+    public void run() {}
+  }
+
+  @Test
+  void keysAndPrioritiesThatDoNotFitTheirEffects() {
+    assertThatThrownBy(() -> Registration.of(BadLimits.class, true, LintPolicy.NONE))
+        .hasMessageContaining("@SideEffect BadLimits.missing: limitKey = \"numberOf\" names no method of the class: it has to be one that")
+        .hasMessageContaining("@SideEffect BadLimits.number: limitKey = \"numberOf\" has to return a String")
+        .hasMessageContaining("takes the same parameters or none, static like the effect, returns a String")
+        .hasMessageContaining("@SideEffect BadLimits.itself: limitKey = \"itself\" names no method")
+        .hasMessageContaining("@SideEffect BadLimits.several: limitKey = \"either\" names several methods")
+        .hasMessageContaining("@SideEffect BadLimits.keyed has a limitKey and no queue: name one with limit")
+        .hasMessageContaining("@SideEffect BadLimits.urgent has a limitPriority and no queue")
+        .hasMessageContaining("@SideEffect BadLimits.tooUrgent, limit: a priority is 1 to 9, not 0")
+        .hasMessageContaining("@SideEffect BadLimits.blank, limit: a queue has a name, and this one is blank")
+        .hasMessageNotContaining("could be its entry");
+  }
+
+  @DistributedWorkflow
   static class Needs {
     Needs(Map<String, String> service) {}
 

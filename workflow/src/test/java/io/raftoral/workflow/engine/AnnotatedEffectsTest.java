@@ -1,10 +1,14 @@
 package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotated.Registration;
@@ -12,11 +16,13 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -199,6 +205,148 @@ class AnnotatedEffectsTest {
     var _ = cluster.engine(cluster.leader()).requests().execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "r"));
     cluster.advance(5_000);
     assertThat(result()).isEqualTo("\"called\"");
+  }
+
+  record Transfer(String account, int cents) {}
+
+  @DistributedWorkflow
+  static class Transfers {
+    private String branch = "";
+
+    public List<String> run(int cents) {
+      branch = "branch " + cents;
+      return Workflow.all(List.of(0, 1, 2, 3), 4, part -> switch (part) {
+        case 0 -> send(new Transfer("ada", cents), 1);
+        case 1 -> audit(cents);
+        case 2 -> refund(new Transfer("bob", cents));
+        default -> close(cents);
+      });
+    }
+
+    @SideEffect(limit = "bank", limitKey = "accountOf", limitPriority = 2)
+    String send(Transfer transfer, long times) {
+      return "sent";
+    }
+
+    public String accountOf(Transfer transfer, long times) {
+      return transfer.account() + " " + times;
+    }
+
+    @SideEffect(limit = "bank", limitKey = "branch")
+    String audit(int cents) {
+      return "audited";
+    }
+
+    String branch() {
+      return branch;
+    }
+
+    @SideEffect(limit = "bank", limitKey = "accountOf")
+    String refund(Transfer transfer) {
+      return "refunded";
+    }
+
+    static String accountOf(Transfer transfer) {
+      return transfer.account();
+    }
+
+    @SideEffect(limit = "bank", limitPriority = 9)
+    static String close(int cents) {
+      return "closed";
+    }
+  }
+
+  private static void ask(Request.Command request) {
+    var _ = cluster.engine(cluster.leader()).requests().execute(request);
+    cluster.settle();
+  }
+
+  @Test
+  void itWaitsWithTheKeyThatTheNamedMethodSaysAndItsPriority() {
+    run(Transfers.class);
+    cluster.announceAll();
+    ask(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
+    ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    cluster.advance(5_000);
+    Answer.Queues queues = (Answer.Queues) cluster.engine(1).views().answer(new Request.AskQueues("bank"));
+    assertThat(queues.queues().getFirst().waits())
+        .extracting(QueueWait::effect, QueueWait::key, QueueWait::priority)
+        .containsExactlyInAnyOrder(tuple("send", "ada 1", 2), tuple("audit", "branch 7", 5), tuple("refund", "bob", 5), tuple("close", "", 9));
+
+    ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
+    cluster.advance(5_000);
+    assertThat(result()).isEqualTo("[\"sent\",\"audited\",\"refunded\",\"closed\"]");
+  }
+
+  @DistributedWorkflow
+  static class HasBadKeys {
+    public String run(int cents) {
+      for (int length : List.of(-1, 0, QueueEntry.MAX_KEY_BYTES + 1)) {
+        try {
+          pay(length);
+        } catch (ConfigurationException | IllegalArgumentException refused) {
+          SEEN.add(String.valueOf(refused.getMessage()));
+        }
+      }
+      return pay(0);
+    }
+
+    @SideEffect(limit = "bank", limitKey = "keyOf")
+    String pay(int length) {
+      return "paid";
+    }
+
+    @Nullable String keyOf(int length) {
+      if (length < 0) {
+        throw new IllegalArgumentException("no account");
+      }
+      return length == 0 ? null : "k".repeat(length);
+    }
+  }
+
+  @Test
+  void aKeyThatCannotBeIsThrownToTheWorkflowOnEveryReplica() {
+    run(HasBadKeys.class);
+    String isNull = "@SideEffect HasBadKeys.pay did not run: its limitKey is null; return \"\" for a call that is nobody's";
+    String isLong =
+        "@SideEffect HasBadKeys.pay did not run: a key is text of at most 256 bytes of UTF-8, but this one has 257; let its limitKey"
+            + " return an id or a hash";
+    assertThat(SEEN).containsOnly("no account", isNull, isLong).hasSize(9);
+    for (int node = 1; node <= 3; node++) {
+      assertThat(cluster.describe(node, "w").failureMessage()).isEqualTo(isNull);
+    }
+  }
+
+  @DistributedWorkflow
+  static class HasStaticHelpers {
+    public String run(int cents) {
+      return pay(cents);
+    }
+
+    @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "find", noOp = "note")
+    String pay(int cents) {
+      waitForEver();
+      return "paid";
+    }
+
+    static Verified<String> find(int cents) {
+      return Verified.happened("found " + cents);
+    }
+
+    static void note(String outcome) {
+      SEEN.add(outcome);
+    }
+  }
+
+  @Test
+  void theMethodsThatAnEffectNamesMayBeStaticThoughItIsNot() {
+    run(HasStaticHelpers.class);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
+
+    assertThat(result()).isEqualTo("\"found 7\"");
+    assertThat(SEEN).contains("found 7");
   }
 
   /** What a thread of its own comes to. */

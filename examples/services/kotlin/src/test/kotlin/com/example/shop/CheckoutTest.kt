@@ -25,8 +25,10 @@ import org.junit.jupiter.params.provider.EnumSource
 class Refund {
   fun run(order: Order): String = pay(order.id)
 
-  @SideEffect(limit = "bank")
+  @SideEffect(limit = "bank", limitKey = "accountOf", limitPriority = 2)
   private fun pay(id: String): String = "$id is paid back"
+
+  fun accountOf(id: String): String = "account of $id"
 }
 
 class CheckoutTest {
@@ -93,7 +95,7 @@ class CheckoutTest {
     cluster.client().queues().pause("bank")
     val run = cluster.client().start(Refund::run, "r-1", order)
     cluster.advance(Duration.ofMinutes(1))
-    assertEquals(1L, cluster.client().queues().describe("bank").waiting())
+    assertEquals(listOf("account of o-1" to 2), cluster.client().queues().describe("bank").waits().map { it.key() to it.priority() })
 
     cluster.client().queues().resume("bank")
     assertEquals("o-1 is paid back", run.result())

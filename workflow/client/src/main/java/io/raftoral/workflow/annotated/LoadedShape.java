@@ -5,6 +5,7 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.weave.EntryCandidates;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
@@ -77,14 +78,14 @@ final class LoadedShape {
   private static boolean hasRole(Method method) {
     return method.isAnnotationPresent(SideEffect.class)
         || Arrays.stream(Kind.values()).anyMatch(each -> nameOf(method, each) != null)
-        || Arrays.stream(method.getDeclaringClass().getDeclaredMethods()).anyMatch(each -> verifies(method, each));
+        || Arrays.stream(method.getDeclaringClass().getDeclaredMethods()).anyMatch(each -> serves(method, each));
   }
 
-  /** Whether a method says if a side effect has happened. */
-  private static boolean verifies(Method method, Method effect) {
+  /** Whether a method says if a side effect has happened, or what its key is. */
+  private static boolean serves(Method method, Method effect) {
     SideEffect annotation = effect.getAnnotation(SideEffect.class);
     return annotation != null
-        && annotation.verify().equals(method.getName())
+        && (annotation.verify().equals(method.getName()) || KotlinCode.isNamed(method.getName(), annotation.limitKey()))
         && (method.getParameterCount() == 0 || Arrays.equals(method.getParameterTypes(), effect.getParameterTypes()));
   }
 

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.annotation;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.QueueEntry;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -51,6 +52,20 @@ public @interface SideEffect {
    * Empty for none.
    */
   String limit() default "";
+
+  /**
+   * The name of a method of the same class that says whose call this is in the queue of {@link #limit}, such as an account's number;
+   * see {@link QueueEntry#key}. It takes the effect's parameters or none, and returns a {@code String}, which is empty for nobody's. Empty
+   * for no key.
+   *
+   * <p>The method is workflow code: every replica calls it before the effect, also when the outcome is in the journal. If it throws, so
+   * does the call of the effect, which does not run. A key that is null or longer than {@value QueueEntry#MAX_KEY_BYTES} bytes is a {@link
+   * io.raftoral.workflow.ConfigurationException} there.
+   */
+  String limitKey() default "";
+
+  /** The effect's priority in the queue of {@link #limit}: {@value QueueEntry#FIRST} goes first, {@value QueueEntry#LAST} last. */
+  int limitPriority() default QueueEntry.DEFAULT_PRIORITY;
 
   /**
    * The name of a method of the same class that finds out what became of an effect with {@link Delivery#AT_MOST_ONCE} whose

@@ -52,6 +52,11 @@ public final class Annotated {
     return value(annotation, element) instanceof AnnotationValue.OfString text ? text.stringValue() : otherwise;
   }
 
+  /** An int element, or {@code otherwise} if it is not given. */
+  public static int number(Annotation annotation, String element, int otherwise) {
+    return value(annotation, element) instanceof AnnotationValue.OfInt number ? number.intValue() : otherwise;
+  }
+
   /** The name of an enum's constant, or {@code otherwise} if it is not given. */
   public static String constant(Annotation annotation, String element, String otherwise) {
     return value(annotation, element) instanceof AnnotationValue.OfEnum one ? one.constantName().stringValue() : otherwise;

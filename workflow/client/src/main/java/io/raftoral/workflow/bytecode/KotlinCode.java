@@ -6,8 +6,14 @@ import java.util.regex.Pattern;
 public final class KotlinCode {
   private static final Pattern GETTER = Pattern.compile("(get|is)[^a-z].*\\(\\)[^V].*");
   private static final Pattern SETTER = Pattern.compile("set[^a-z].*\\((\\[*(L[^;]*;|[^L\\[]))\\)V");
+  private static final Pattern SUFFIX = Pattern.compile("(-[\\w-]+)?(\\$\\w+)?");
 
   private KotlinCode() {}
+
+  /** Whether a method was written with this name. One that takes a value class gets a hash after it, an internal one its module. */
+  public static boolean isNamed(String compiled, String written) {
+    return !written.isEmpty() && compiled.startsWith(written) && SUFFIX.matcher(compiled.substring(written.length())).matches();
+  }
 
   /** Whether a method of this descriptor is a {@code suspend fun}. */
   public static boolean suspends(String descriptor) {

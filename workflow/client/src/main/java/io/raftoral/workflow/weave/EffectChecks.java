@@ -1,8 +1,11 @@
 package io.raftoral.workflow.weave;
 
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.base.Durations;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.KotlinCode;
 import java.lang.classfile.Annotation;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -30,7 +33,7 @@ final class EffectChecks {
           "D", "Ljava/lang/Double;");
 
   private final Problems problems;
-  private final Set<String> verifiers = new HashSet<>();
+  private final Set<String> named = new HashSet<>();
 
   private EffectChecks(Problems problems) {
     this.problems = problems;
@@ -39,7 +42,7 @@ final class EffectChecks {
   /**
    * Checks all of them.
    *
-   * @return the methods that verify effects, by name and type: calling them is no business of clients
+   * @return the methods that verify effects or say their keys, by name and type: calling them is no business of clients
    */
   static Set<String> check(List<ClassModel> lineage, Problems problems) {
     EffectChecks checks = new EffectChecks(problems);
@@ -51,7 +54,7 @@ final class EffectChecks {
         }
       }
     }
-    return checks.verifiers;
+    return checks.named;
   }
 
   /** Whether weaving has made it of the method that the application wrote. */
@@ -71,6 +74,7 @@ final class EffectChecks {
         problem(owner, method, shown + ", " + element + ": " + wrong.getMessage());
       }
     }
+    checkLimit(owner, method, annotation, shown);
     String verify = Annotated.string(annotation, "verify", "");
     if (!verify.isEmpty()) {
       String wrong = verifier(owner, method, verify);
@@ -87,17 +91,56 @@ final class EffectChecks {
     }
   }
 
-  /** What is wrong with the method that an effect names; null if nothing is. */
+  private void checkLimit(ClassModel owner, MethodModel effect, Annotation annotation, String shown) {
+    String queue = Annotated.string(annotation, "limit", "");
+    String key = Annotated.string(annotation, "limitKey", "");
+    int priority = Annotated.number(annotation, "limitPriority", QueueEntry.DEFAULT_PRIORITY);
+    try {
+      var _ = EffectSite.entry(shown, queue, key, priority);
+    } catch (ConfigurationException wrong) {
+      problem(owner, effect, String.valueOf(wrong.getMessage()));
+    }
+    if (key.isEmpty()) {
+      return;
+    }
+    List<MethodModel> found = limitKeys(owner, effect);
+    found.forEach(each -> named.add(each.methodName().stringValue() + each.methodType().stringValue()));
+    String said = shown + ": limitKey = \"" + key + "\" ";
+    if (found.size() != 1) {
+      problem(owner, effect, said + notOne(found, effect) + ", returns a String, and is no side effect itself");
+    } else if (!returned(found.getFirst()).equals("Ljava/lang/String;")) {
+      problem(owner, effect, said + "has to return a String: make one of a number or an id with String.valueOf");
+    }
+  }
+
+  /** The methods that may be meant by a side effect's {@code limitKey}: one if all is well, none if it has no key or is no effect. */
+  static List<MethodModel> limitKeys(ClassModel owner, MethodModel effect) {
+    Annotation annotation = Annotated.find(effect, "SideEffect");
+    String name = annotation == null ? "" : Annotated.string(annotation, "limitKey", "");
+    if (name.isEmpty()) {
+      return List.of();
+    }
+    return owner.methods().stream()
+        .filter(each -> KotlinCode.isNamed(each.methodName().stringValue(), name))
+        .filter(each -> fits(effect, each) && !Annotated.has(each, "SideEffect"))
+        .toList();
+  }
+
+  private static String notOne(List<MethodModel> found, MethodModel effect) {
+    return "names " + (found.isEmpty() ? "no method" : "several methods")
+        + " of the class: it has to be one that takes the same parameters or none"
+        + (ClassIndex.isStatic(effect) ? ", static like the effect" : "");
+  }
+
+  /** What is wrong with the verifier that an effect names; null if nothing is. */
   private @Nullable String verifier(ClassModel owner, MethodModel effect, String name) {
     List<MethodModel> found =
         owner.methods().stream().filter(each -> each.methodName().equalsString(name) && fits(effect, each)).toList();
     if (found.size() != 1) {
-      return "names " + (found.isEmpty() ? "no method" : "several methods")
-          + " of the class: it has to be one that takes the same parameters or none"
-          + (ClassIndex.isStatic(effect) ? ", static like the effect" : "");
+      return notOne(found, effect);
     }
     MethodModel verifier = found.getFirst();
-    verifiers.add(name + verifier.methodType().stringValue());
+    named.add(name + verifier.methodType().stringValue());
     String outcome = returned(effect);
     return returned(verifier).equals("Lio/raftoral/workflow/Verified<" + BOXES.getOrDefault(outcome, outcome) + ">;")
         ? null
@@ -105,11 +148,11 @@ final class EffectChecks {
             + " Verified<Void> for a void method";
   }
 
-  private static boolean fits(MethodModel effect, MethodModel verifier) {
-    String parameters = parameters(verifier);
+  private static boolean fits(MethodModel effect, MethodModel other) {
+    String parameters = parameters(other);
     return (parameters.equals("()") || parameters.equals(parameters(effect)))
-        && !verifier.flags().has(AccessFlag.SYNTHETIC)
-        && (!ClassIndex.isStatic(effect) || ClassIndex.isStatic(verifier));
+        && !other.flags().has(AccessFlag.SYNTHETIC)
+        && (!ClassIndex.isStatic(effect) || ClassIndex.isStatic(other));
   }
 
   private static String parameters(MethodModel method) {

@@ -4,6 +4,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TypeRef;
@@ -12,6 +13,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.base.Durations;
+import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.wire.Format;
@@ -39,8 +41,11 @@ final class EffectSite {
   private final MethodHandle body;
   private final @Nullable MethodHandle noOp;
   private final boolean noOpTakesOutcome;
+
+  /** Like {@link #key}, it is called with the arguments of the effect, whichever of them it takes. */
   private final @Nullable MethodHandle verifier;
-  private final boolean verifierTakesInput;
+
+  private final @Nullable MethodHandle key;
   private final boolean hasReceiver;
   private final Delivery delivery;
   private final RetryPolicy retry;
@@ -48,8 +53,9 @@ final class EffectSite {
   private final @Nullable Duration totalTimeout;
   private final @Nullable Duration heartbeatTimeout;
 
-  /** Empty for none. */
-  private final String limit;
+  /** Without its key; null for none. */
+  private final @Nullable QueueEntry limit;
+
   private final Rebuilder exceptions;
 
   /** Null if it has none. */
@@ -76,7 +82,7 @@ final class EffectSite {
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
-    limit = annotation.limit();
+    limit = entry(shown, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
     exceptions = new Rebuilder(owner.getClassLoader());
     parameters = method.getParameterCount() == 0 ? null : new ArgumentPrints.Site(shown, method);
     recorded = annotation.recordInput() && parameters != null ? method.getParameters() : null;
@@ -91,13 +97,32 @@ final class EffectSite {
       int last = exact.type().parameterCount() - 1;
       body = spread(MethodHandles.insertArguments(exact, last, (Object) null));
       Method standIn = annotation.noOp().isEmpty() ? null : standIn(owner, annotation.noOp());
-      noOp = standIn == null ? null : spread(lookup.unreflect(standIn));
+      noOp = standIn == null ? null : spread(withReceiver(lookup, standIn));
       noOpTakesOutcome = standIn != null && standIn.getParameterCount() == 1;
-      Method verify = annotation.verify().isEmpty() ? null : verifier(method, annotation.verify());
-      verifier = verify == null ? null : spread(lookup.unreflect(verify));
-      verifierTakesInput = verify != null && verify.getParameterCount() > 0;
+      verifier = annotation.verify().isEmpty() ? null : likeEffect(lookup, verifier(method, annotation.verify()), method);
+      key = annotation.limitKey().isEmpty() ? null : likeEffect(lookup, key(method, annotation.limitKey()), method);
     } catch (ReflectiveOperationException e) {
       throw new ConfigurationException(shown + " cannot be called: its class was changed after weaving", e);
+    }
+  }
+
+  /**
+   * Where an effect waits, but for its key; null if it has no limit.
+   *
+   * @throws ConfigurationException if the annotation says what cannot be
+   */
+  static @Nullable QueueEntry entry(String shown, String queue, String keyMethod, int priority) {
+    if (queue.isEmpty()) {
+      if (!keyMethod.isEmpty() || priority != QueueEntry.DEFAULT_PRIORITY) {
+        String element = keyMethod.isEmpty() ? "limitPriority" : "limitKey";
+        throw new ConfigurationException(shown + " has a " + element + " and no queue: name one with limit, or remove " + element);
+      }
+      return null;
+    }
+    try {
+      return QueueEntry.in(queue).withPriority(priority);
+    } catch (ConfigurationException e) {
+      throw new ConfigurationException(shown + ", limit: " + e.getMessage(), e);
     }
   }
 
@@ -117,12 +142,27 @@ final class EffectSite {
     return handle.asType(handle.type().generic()).asSpreader(Object[].class, handle.type().parameterCount());
   }
 
+  /** A method that the annotation names, which takes the effect's object first if there is one, also if it is static. */
+  private MethodHandle withReceiver(MethodHandles.Lookup lookup, Method named) throws IllegalAccessException {
+    MethodHandle handle = lookup.unreflect(named).asFixedArity();
+    return hasReceiver && Modifier.isStatic(named.getModifiers()) ? MethodHandles.dropArguments(handle, 0, Object.class) : handle;
+  }
+
+  /** One with the effect's parameters or none, as a method that takes all that the effect is called with. */
+  private MethodHandle likeEffect(MethodHandles.Lookup lookup, Method named, Method effect) throws IllegalAccessException {
+    MethodHandle handle = withReceiver(lookup, named);
+    return spread(
+        named.getParameterCount() > 0
+            ? handle
+            : MethodHandles.dropArguments(handle, handle.type().parameterCount(), effect.getParameterTypes()));
+  }
+
   private Method standIn(Class<?> owner, String wanted) {
     return named(
         owner,
         "noOp",
         wanted,
-        each -> each.getParameterCount() <= 1,
+        each -> each.getName().equals(wanted) && each.getParameterCount() <= 1,
         "it has to be one method that takes the outcome or nothing");
   }
 
@@ -131,15 +171,30 @@ final class EffectSite {
         effect.getDeclaringClass(),
         "verify",
         wanted,
-        each ->
-            each.getReturnType() == Verified.class
-                && (each.getParameterCount() == 0 || Arrays.equals(each.getParameterTypes(), effect.getParameterTypes())),
+        each -> each.getName().equals(wanted) && each.getReturnType() == Verified.class && takesSameOrNone(each, effect),
         "it has to be one method that takes the same parameters or none, and returns a Verified of the outcome");
+  }
+
+  private Method key(Method effect, String wanted) {
+    return named(
+        effect.getDeclaringClass(),
+        "limitKey",
+        wanted,
+        each ->
+            KotlinCode.isNamed(each.getName(), wanted)
+                && each.getReturnType() == String.class
+                && takesSameOrNone(each, effect)
+                && !each.isAnnotationPresent(SideEffect.class),
+        "it has to be one method that takes the same parameters or none, returns a String, and is no side effect itself");
+  }
+
+  private static boolean takesSameOrNone(Method named, Method effect) {
+    return named.getParameterCount() == 0 || Arrays.equals(named.getParameterTypes(), effect.getParameterTypes());
   }
 
   private Method named(Class<?> owner, String element, String wanted, Predicate<Method> fits, String wish) {
     List<Method> found = Arrays.stream(owner.getDeclaredMethods())
-        .filter(each -> each.getName().equals(wanted) && !each.isSynthetic() && fits.test(each))
+        .filter(each -> !each.isSynthetic() && fits.test(each))
         .filter(each -> hasReceiver || Modifier.isStatic(each.getModifiers()))
         .toList();
     if (found.size() != 1) {
@@ -187,14 +242,33 @@ final class EffectSite {
     }
     WorkflowContext context = Current.CONTEXT.get();
     Type resolved = hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
+    QueueEntry entry = limit == null || key == null ? limit : withKey(limit, key, arguments);
     try {
-      return durable(context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, arguments);
+      return durable(context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
       throw exceptions.rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
     }
   }
 
-  private @Nullable Object durable(WorkflowContext context, Type outcome, Object[] arguments) {
+  /** Asks for the key on every replica, whether it will run the effect or not: so one that is refused is refused on all. */
+  private QueueEntry withKey(QueueEntry entry, MethodHandle keyOf, Object[] arguments) throws Throwable {
+    String said;
+    try {
+      said = (String) keyOf.invoke(arguments);
+    } catch (Throwable thrown) {
+      throw Traces.cleaned(thrown);
+    }
+    if (said == null) {
+      throw new ConfigurationException(shown + " did not run: its limitKey is null; return \"\" for a call that is nobody's");
+    }
+    try {
+      return entry.withKey(said);
+    } catch (ConfigurationException e) {
+      throw new ConfigurationException(shown + " did not run: " + e.getMessage() + "; let its limitKey return an id or a hash", e);
+    }
+  }
+
+  private @Nullable Object durable(WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
     Effect<@Nullable Object> effect =
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), call -> checked(arguments))
@@ -213,8 +287,8 @@ final class EffectSite {
     if (totalTimeout != null) {
       effect = effect.withTotalTimeout(totalTimeout);
     }
-    if (!limit.isEmpty()) {
-      effect = effect.withLimit(limit);
+    if (entry != null) {
+      effect = effect.withLimit(entry);
     }
     if (heartbeatTimeout != null) {
       effect = effect.withHeartbeatTimeout(heartbeatTimeout);
@@ -269,9 +343,8 @@ final class EffectSite {
 
   @SuppressWarnings("unchecked") // of what it is, was checked when the class was registered
   private <T extends @Nullable Object> Verified<T> verified(MethodHandle verify, Object[] arguments) throws Exception {
-    Object[] passed = verifierTakesInput ? arguments : Arrays.copyOf(arguments, hasReceiver ? 1 : 0);
     try {
-      return (Verified<T>) verify.invoke(passed);
+      return (Verified<T>) verify.invoke(arguments);
     } catch (Exception | Error e) {
       throw e;
     } catch (Throwable e) {

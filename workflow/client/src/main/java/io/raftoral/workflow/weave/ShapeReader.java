@@ -5,8 +5,6 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import java.lang.classfile.Annotation;
-import java.lang.classfile.AnnotationElement;
-import java.lang.classfile.AnnotationValue;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.MethodModel;
@@ -30,7 +28,7 @@ public final class ShapeReader {
   private final List<WorkflowShape.Problem> problems = new ArrayList<>();
 
   /** Methods that verify side effects. */
-  private Set<String> verifiers = Set.of();
+  private Set<String> namedByEffects = Set.of();
 
   private ShapeReader(ClassIndex index, ClassModel model) {
     this.index = index;
@@ -68,7 +66,7 @@ public final class ShapeReader {
     } else {
       String given = Annotated.string(annotation, "name", "");
       name = given.isEmpty() ? self : given;
-      version = version(annotation);
+      version = Annotated.number(annotation, "version", 1);
     }
     if (!NAME.matcher(name).matches()) {
       problem(
@@ -82,20 +80,16 @@ public final class ShapeReader {
     checkKind();
     List<ClassModel> lineage = index.lineage(model);
     lineage.forEach(this::checkMethods);
-    verifiers = EffectChecks.check(lineage, this::problem);
+    namedByEffects = EffectChecks.check(lineage, this::problem);
     new FieldChecks(index, this::problem).check(lineage);
     List<HandlerMethod> handlers =
         new HandlerReader(lineage, this::problem).read();
     return new WorkflowShape(name, version, entry(lineage), handlers, problems);
   }
 
-  private static int version(Annotation annotation) {
-    for (AnnotationElement element : annotation.elements()) {
-      if (element.name().equalsString("version") && element.value() instanceof AnnotationValue.OfInt number) {
-        return number.intValue();
-      }
-    }
-    return 1;
+  /** The methods that say the keys of a class's side effects in their queues. They are workflow code, though none calls them. */
+  public static List<MethodModel> limitKeys(ClassModel owner) {
+    return owner.methods().stream().flatMap(method -> EffectChecks.limitKeys(owner, method).stream()).distinct().toList();
   }
 
   private void checkKind() {
@@ -158,7 +152,7 @@ public final class ShapeReader {
         String name = method.methodName().stringValue();
         String descriptor = method.methodType().stringValue();
         boolean hasRole =
-            verifiers.contains(name + descriptor) || ROLES.stream().anyMatch(each -> Annotated.has(method, each));
+            namedByEffects.contains(name + descriptor) || ROLES.stream().anyMatch(each -> Annotated.has(method, each));
         WorkflowShape.Method found = new WorkflowShape.Method(ClassIndex.name(owner), name, descriptor);
         candidates.add(found, method.flags().flagsMask(), hasRole);
         if (Annotated.isTool(method)) {

@@ -136,9 +136,12 @@ public final class Scan {
         scan.enter(entries, each.validator());
       }
     }
-    // What a language model calls is workflow code as well.
+    // What a language model calls is workflow code as well, and so is what says the key of a side effect.
     for (ClassModel each : index.lineage(workflow)) {
       each.methods().stream().filter(Annotated::isTool).forEach(method -> entries.add(new Declared(each, method)));
+      for (MethodModel key : ShapeReader.limitKeys(each)) {
+        scan.enter(entries, new WorkflowShape.Method(ClassIndex.name(each), key.methodName().stringValue(), key.methodType().stringValue()));
+      }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
     scan.look(entries.stream().map(each -> new Begin(each, scan.arguments(each), false)).toList());
