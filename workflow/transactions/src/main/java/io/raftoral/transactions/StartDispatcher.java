@@ -28,8 +28,8 @@ public final class StartDispatcher implements AutoCloseable {
 
   private static final long LONGEST_PAUSE_MS = 1_000;
 
-  /** How long nodes may take to register a type that none of them knows, as in an upgrade. */
-  private static final Duration TYPE_PATIENCE = Duration.ofMinutes(10);
+  /** How long nodes may take to register a type that none of them knows, or to declare a queue, as in an upgrade. */
+  private static final Duration UPGRADE_PATIENCE = Duration.ofMinutes(10);
 
   private static final Duration LONGEST_POSTPONEMENT = Duration.ofMinutes(1);
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);
@@ -123,7 +123,9 @@ public final class StartDispatcher implements AutoCloseable {
       client.start(row.type(), row.workflowId(), row.input(), row.options());
       return new Answer(row, null, false);
     } catch (RefusedException refused) {
-      boolean mayCome = refused.code() == RefusedException.Code.UNKNOWN_TYPE && age(row).compareTo(TYPE_PATIENCE) < 0;
+      // To a start, UNKNOWN_WORKFLOW says that its queue is not there.
+      boolean isMissing = refused.code() == RefusedException.Code.UNKNOWN_TYPE || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
+      boolean mayCome = isMissing && age(row).compareTo(UPGRADE_PATIENCE) < 0;
       return new Answer(row, refused.getMessage(), !refused.retryable() && !mayCome);
     } catch (RuntimeException failed) {
       return new Answer(row, String.valueOf(failed), false);

@@ -11,6 +11,8 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
@@ -217,6 +219,44 @@ abstract class StartsContract {
       assertThat(transactions.failedStarts()).isEmpty();
       assertThat(dispatcher.counts().failed()).isZero();
     }
+  }
+
+  @Test
+  void aQueueThatIsNotThereYetIsWaitedFor() {
+    try (StartDispatcher dispatcher = transactions.dispatch(client)) {
+      transactions.<@Nullable Void, RuntimeException>inTransaction(
+          connection -> {
+            transactions.with(StartOptions.DEFAULT.withQueue("of-tomorrow")).start(DOUBLE, "queued", 4);
+            return null;
+          });
+      await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
+      assertThat(transactions.failedStarts()).isEmpty();
+      client.queues().declare("of-tomorrow", QueueLimits.atMost(1));
+      awaitAllSent();
+      assertThat(dispatcher.counts().failed()).isZero();
+    }
+    assertThat(client.handle("queued", Integer.class).result()).isEqualTo(8);
+  }
+
+  @Test
+  void aQueueThatDoesNotComeAndADeduplicationKeyInUseFailTheirStarts() {
+    client.queues().put("carts", QueueLimits.atMost(1));
+    client.queues().pause("carts");
+    StartOptions once = StartOptions.DEFAULT.withQueue(QueueEntry.in("carts").withDeduplicationKey("cart-7"));
+    client.with(once).start(DOUBLE, "cart-first", 1);
+    transactions.<@Nullable Void, RuntimeException>inTransaction(
+        connection -> {
+          transactions.with(once).start(DOUBLE, "cart-second", 1);
+          transactions.with(StartOptions.DEFAULT.withQueue("never")).start(DOUBLE, "cart-lost", 1);
+          return null;
+        });
+    database.execute("UPDATE raftoral_starts SET created_ms = 0 WHERE workflow_id = 'cart-lost'");
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      await().until(() -> transactions.failedStarts().size() == 2);
+    }
+    assertThat(transactions.failedStarts())
+        .anyMatch(failed -> failed.workflowId().equals("cart-second") && failed.problem().contains("deduplication key"))
+        .anyMatch(failed -> failed.workflowId().equals("cart-lost") && failed.problem().contains("no queue"));
   }
 
   @Test
