@@ -6,9 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.QueuePlace;
+import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.engine.state.StateImage.Founding;
@@ -24,6 +31,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.SynchronousQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +105,65 @@ class BackupTest {
     List<String> keys = new ArrayList<>(KEYS.getOrDefault("under way", new ConcurrentLinkedQueue<>()));
     assertThat(keys).hasSize(3);
     assertThat(keys.get(1)).isEqualTo(keys.get(2)).isNotEqualTo(keys.getFirst());
+  }
+
+  /** Pays in a place of the queue "bank". */
+  private static WorkflowType<Integer, String> paying(EffectBody<String> bank) {
+    return WorkflowType.of(
+        "paying", 1, Integer.class, String.class, (context, _) -> context.sideEffect("pay", String.class, bank).withLimit("bank").call());
+  }
+
+  @Test
+  void queuesAreRestoredWithThoseWhoWaitAndWithTheirPlaces() {
+    Path file = directory.resolve("backup");
+    Duration keptFor = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
+    WorkflowType<Integer, String> hanging = paying(_ -> new SynchronousQueue<String>().take());
+    QueueDescription orders;
+    QueueDescription bank;
+    try (TestCluster old = new TestCluster(directory.resolve("old"), 1, hanging)) {
+      RaftoralClient client = old.start("n1").client();
+      client.queues().put("orders", QueueLimits.atMost(2).withRunningPerKey(1));
+      client.queues().put("bank", QueueLimits.atMost(1).withKeptFor(keptFor));
+      for (String id : List.of("ada-1", "ada-2", "ada-3", "bob-1", "bob-2")) {
+        client.with(inOrders(id)).start(hanging, id, 0);
+      }
+      bank = await().until(() -> client.queues().describe("bank"), queue -> queue.running() == 1 && queue.waiting() == 1);
+      client.queues().pause("orders");
+      orders = client.queues().describe("orders");
+      client.backup(file, false);
+    }
+    assertThat(orders.places()).extracting(QueuePlace::workflowId).containsExactly("ada-1", "bob-1");
+    assertThat(orders.waits()).extracting(QueueWait::workflowId).containsExactly("ada-2", "ada-3", "bob-2");
+
+    Queue<String> paid = new ConcurrentLinkedQueue<>();
+    WorkflowType<Integer, String> quick =
+        paying(
+            call -> {
+              paid.add(call.workflowId());
+              return Instant.now().toString();
+            });
+    try (TestCluster restored = new TestCluster(directory.resolve("new"), 2, quick)) {
+      restored.builder("n1").restore(file);
+      restored.builder("n2").restore(file);
+      RaftoralClient client = restored.startAll().leader().client();
+      assertThat(client.queues().describe("orders"))
+          .extracting(QueueDescription::limits, QueueDescription::paused, QueueDescription::waits)
+          .containsExactly(orders.limits(), true, orders.waits());
+      assertThatThrownBy(() -> client.with(inOrders("ada-2")).start(quick, "again", 0)).hasMessageContaining("deduplication key");
+      client.queues().resume("orders");
+
+      // The call of the old cluster may still be at the bank.
+      Instant free = bank.places().getFirst().since().plus(keptFor);
+      for (String id : List.of("ada-1", "bob-1", "ada-3", "bob-2")) {
+        assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1)))).as(id).isAfterOrEqualTo(free);
+      }
+      assertThat(paid).hasSize(5).containsSubsequence("ada-1", "ada-2", "ada-3").containsSubsequence("bob-1", "bob-2");
+      await().until(() -> client.queues().list().stream().allMatch(queue -> queue.running() + queue.waiting() == 0));
+    }
+  }
+
+  private static StartOptions inOrders(String id) {
+    return StartOptions.DEFAULT.withQueue(QueueEntry.in("orders").withKey(id.substring(0, id.indexOf('-'))).withDeduplicationKey(id));
   }
 
   @Test
