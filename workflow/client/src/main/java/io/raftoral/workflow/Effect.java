@@ -65,8 +65,13 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Lets the effect run only when a queue has a place for it: see {@link Queues}. Effects of all workflows that name the same queue share
-   * its limits, on whichever nodes they run. A place is taken until the body has really returned; or, if its node is gone, for a minute.
-   * Timeouts count from when the body begins. It may be said, changed and left out with any release.
+   * its limits, on whichever nodes they run. Timeouts count from when the body begins. It may be said, changed and left out with any
+   * release.
+   *
+   * <p>The effect asks for a place before each attempt, and has it until its body has really returned: also if it was interrupted and does
+   * not listen. A body that throws after an interrupt, or whose node died or was cut off, says nothing of the service that it has called:
+   * its place is kept for at least {@link QueueLimits#keptFor} from when it began. One that catches the interrupt and returns frees its
+   * place at once.
    *
    * @param queue its name; while there is none, the effect waits
    */

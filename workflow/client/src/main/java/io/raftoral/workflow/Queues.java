@@ -56,9 +56,9 @@ public interface Queues {
   void purge(String name, String requestId);
 
   /**
-   * Deletes a queue in which no runs wait. Those that have begun go on.
+   * Deletes a queue in which no runs wait. Those that have begun go on. Nothing happens if there is none of this name.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if some wait, {@code UNKNOWN_WORKFLOW} if there is none of this name
+   * @throws RefusedException with code {@code BAD_REQUEST} if some wait
    */
   void delete(String name);
 

@@ -150,7 +150,8 @@ public record StartOptions(
   /**
    * Options for a run that waits in a queue until there is room for it. It is a run from the start on: it is found by its id, can be
    * cancelled, and keeps the signals that it was sent meanwhile. Its timeout begins with its code. It has its place until it ends, with
-   * all runs that continue it. Refused while a member of the cluster runs an older release.
+   * all runs that continue it, unless it gives the place back for a {@linkplain QueueLimits#longSleep long sleep}. Refused while a member
+   * of the cluster runs an older release.
    */
   public StartOptions withQueue(QueueEntry entry) {
     return new StartOptions(timeout, idReuse, signal, requestId, headers, delay, entry);
