@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One action on many runs: several at a time, each once, with what became of it. */
@@ -39,6 +40,7 @@ final class Batch {
   private int leftCount;
   private int detailed;
   private int next;
+  private int endOfStage;
   private int working;
   private boolean stopped;
   private Instant endedAt;
@@ -84,14 +86,20 @@ final class Batch {
     }
     stopped = false;
     next = 0;
-    working = Math.min(WORKERS, leftCount);
+    beginStage(client);
+  }
+
+  private synchronized void beginStage(RaftoralClient client) {
+    List<Integer> stages = Objects.requireNonNullElse(head.stages(), List.of());
+    endOfStage = stages.stream().filter(place -> place > next).findFirst().orElse(results.length);
+    working = Math.min(WORKERS, endOfStage - next);
     for (int i = 0; i < working; i++) {
       var _ = Thread.ofVirtual().name("raftoral-batch").start(() -> work(client));
     }
   }
 
   private void work(RaftoralClient client) {
-    for (int place = take(); place >= 0; place = take()) {
+    for (int place = take(client); place >= 0; place = take(client)) {
       try {
         List<Long> runs = head.runs();
         RaftoralClient acting = client.actingFor(head.by());
@@ -111,15 +119,20 @@ final class Batch {
     }
   }
 
-  /** The next run to deal with; negative if there is none, and the last one to hear that ends the batch. */
-  private synchronized int take() {
-    while (next < results.length && !left[next]) {
+  /** The next run to deal with; negative if the stage has none, and the last one to hear that begins the next stage or ends the batch. */
+  private synchronized int take(RaftoralClient client) {
+    while (next < endOfStage && !left[next]) {
       next++;
     }
-    if (next < results.length && !stopped) {
+    if (next < endOfStage && !stopped) {
       return next++;
     }
-    if (--working == 0) {
+    if (--working > 0) {
+      return -1;
+    }
+    if (next < results.length && !stopped) {
+      beginStage(client);
+    } else {
       endedAt = Instant.now();
       if (file != null) {
         file.close();

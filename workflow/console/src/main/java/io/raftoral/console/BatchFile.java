@@ -47,6 +47,7 @@ final class BatchFile {
    * What a batch is about.
    *
    * @param runs the number of the run that is meant of each workflow; null if that does not matter, or was not known
+   * @param stages places in {@code workflows} from which it goes on only when all before them are dealt with; null if there are none
    * @param leftOut how many workflows matched with earlier runs alone
    */
   record Head(
@@ -55,6 +56,7 @@ final class BatchFile {
       BatchTask task,
       List<String> workflows,
       @Nullable List<Long> runs,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Integer> stages,
       int leftOut,
       Instant asOf,
       Instant startedAt,

@@ -17,6 +17,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.wire.Format;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -89,12 +90,18 @@ final class BatchRoutes {
             key,
             () -> {
               Meant meant = meant(start, asOf);
-              List<String> workflows = meant.workflows();
-              // Replicas are helped whatever run they are of, and older members know no runs by their numbers.
-              List<Long> runs = action == BatchAction.RETRY || !namesRuns() ? null : meant.runs();
+              // Replicas are helped whatever run they are of, and older members know neither queues nor runs by their numbers.
+              boolean byNumbers = action != BatchAction.RETRY && namesRuns();
+              EndingOrder order =
+                  task.ends() && byNumbers
+                      ? EndingOrder.of(client, meant.workflows(), meant.found())
+                      : new EndingOrder(meant.workflows(), List.of());
+              List<String> workflows = order.workflows();
+              List<Long> runs = byNumbers ? meant.runsOf(workflows) : null;
+              List<Integer> stages = order.stages().isEmpty() ? null : order.stages();
               String id = BatchFile.Head.nameOf(key);
               AUDIT.info("{} begins batch {}, {} runs: {}", user, id, workflows.size(), command.lines().findFirst().orElse(""));
-              return new BatchFile.Head(id, key, task, workflows, runs, meant.leftOut(), asOf, Instant.now(), user, command);
+              return new BatchFile.Head(id, key, task, workflows, runs, stages, meant.leftOut(), asOf, Instant.now(), user, command);
             });
     if (!batch.view().command().equals(command)) {
       throw new ProblemException(
@@ -125,11 +132,19 @@ final class BatchRoutes {
    * Which workflows a batch is about, each once.
    *
    * @param runs the one that is meant of each; null if that is not known
+   * @param found what a search has said of them; empty if they were chosen by their ids
    * @param leftOut how many others matched with runs that were restarted, continued or started anew since
    */
-  private record Meant(List<String> workflows, @Nullable List<Long> runs, int leftOut) {
-    static Meant of(Map<String, Long> runs, int leftOut) {
-      return new Meant(List.copyOf(runs.keySet()), List.copyOf(runs.values()), leftOut);
+  private record Meant(List<String> workflows, @Nullable Map<String, Long> runs, Map<String, RunSummary> found, int leftOut) {
+    static Meant of(Map<String, RunSummary> found, int leftOut) {
+      Map<String, Long> runs = new HashMap<>();
+      found.forEach((workflow, run) -> runs.put(workflow, run.run()));
+      return new Meant(List.copyOf(found.keySet()), runs, found, leftOut);
+    }
+
+    @Nullable List<Long> runsOf(List<String> ordered) {
+      Map<String, Long> known = runs;
+      return known == null ? null : ordered.stream().map(workflow -> Objects.requireNonNull(known.get(workflow))).toList();
     }
   }
 
@@ -138,7 +153,7 @@ final class BatchRoutes {
       throw ProblemException.badRequest("at most " + MAX_IDS + " ids; give a filter for more");
     }
     if (runs == null) {
-      return new Meant(List.copyOf(new LinkedHashSet<>(ids)), null, 0);
+      return new Meant(List.copyOf(new LinkedHashSet<>(ids)), null, Map.of(), 0);
     }
     if (runs.size() != ids.size() || runs.stream().anyMatch(run -> run == null || run < 1)) {
       throw ProblemException.badRequest("\"runs\" needs a number for each of the " + ids.size() + " ids, or has to be left out");
@@ -147,7 +162,7 @@ final class BatchRoutes {
     for (int i = 0; i < ids.size(); i++) {
       meant.merge(ids.get(i), runs.get(i), Math::max);
     }
-    return Meant.of(meant, 0);
+    return new Meant(List.copyOf(meant.keySet()), meant, Map.of(), 0);
   }
 
   private Meant meant(Start start, Instant asOf) {
@@ -159,13 +174,13 @@ final class BatchRoutes {
     search =
         search.withFilter(
             search.filter().withStarted(search.filter().startedFrom(), before == null || asOf.isBefore(before) ? asOf : before));
-    Map<String, Long> found = new LinkedHashMap<>();
+    Map<String, RunSummary> found = new LinkedHashMap<>();
     Set<String> earlier = new HashSet<>();
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
       for (RunMatches.Match match : page.matches()) {
         RunSummary run = match.run();
         if (run.successor() == 0) {
-          found.put(run.workflowId(), run.run());
+          found.put(run.workflowId(), run);
         } else {
           // Whatever is wrong with it, what has taken its place may be right.
           earlier.add(run.workflowId());
@@ -185,7 +200,9 @@ final class BatchRoutes {
     String one = "xargs -0 -I{} " + task.command();
     if (start.ids() == null) {
       String list = Objects.requireNonNull(start.filter()).withNewest().options(Shell.command("workflow list")).about();
-      return list + " --limit=" + MAX_RUNS + " --json | jq -j '.runs[].workflow + \"\\u0000\"' | " + one;
+      // As near to the order of a batch as a list tells.
+      String runs = task.ends() ? ".runs | sort_by(.activity.kind != \"queue\", -.run)[]" : ".runs[]";
+      return list + " --limit=" + MAX_RUNS + " --json | jq -j '" + runs + ".workflow + \"\\u0000\"' | " + one;
     }
     return start.ids().size() > MAX_WRITTEN
         ? "tr '\\n' '\\0' < ids.txt | " + one

@@ -43,6 +43,11 @@ record BatchTask(
     }
   }
 
+  /** Whether it ends runs, whose places in queues go to others then. */
+  boolean ends() {
+    return action == BatchAction.CANCEL || action == BatchAction.TERMINATE;
+  }
+
   /** The same as a command for the run {@code {}}, as {@code xargs} replaces it. */
   String command() {
     Shell each = Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT));

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,12 +72,17 @@ class BatchesTest {
   }
 
   private static BatchFile.Head head() {
+    return head(null);
+  }
+
+  private static BatchFile.Head head(@Nullable List<Integer> stages) {
     return new BatchFile.Head(
         "1",
         "key",
         new BatchTask(BatchAction.TERMINATE, "too late", null, null, null),
         IntStream.range(0, RUNS).mapToObj(i -> "run-" + i).toList(),
         null,
+        stages,
         0,
         Instant.EPOCH,
         Instant.EPOCH,
@@ -130,6 +136,33 @@ class BatchesTest {
     assertThat(over(next).done()).isEqualTo(RUNS);
     assertThat(ended).as("with keys as release 0.2.0 gives them").hasSize(RUNS).containsEntry("run-99", "1-99");
     assertThat(new Batches(cluster(workflow -> {}), directory, envelopes).latest()).extracting(BatchView::done).containsExactly(RUNS);
+  }
+
+  @Test
+  void aStageBeginsWhenTheOneBeforeItIsOverAlsoAtTheNextConsole() {
+    Batches first =
+        new Batches(
+            cluster(
+                _ -> {
+                  throw new NodeStoppedException("node n1 was closed");
+                }),
+            directory,
+            Envelopes.NONE);
+    var _ = first.begin("key", () -> head(List.of(1, 40)));
+    assertThat(over(first).state()).isEqualTo(State.STOPPED);
+
+    Map<String, Integer> endedBefore = new ConcurrentHashMap<>();
+    Fault slowAtTheEndOfAStage =
+        workflow -> {
+          if (workflow.equals("run-0") || workflow.equals("run-39")) {
+            await().until(() -> ended.size() >= (workflow.equals("run-0") ? 0 : 39));
+          }
+          endedBefore.put(workflow, ended.size());
+        };
+    Batches next = new Batches(cluster(slowAtTheEndOfAStage), directory, Envelopes.NONE);
+    next.goOn(next.find("1"));
+    assertThat(over(next).done()).isEqualTo(RUNS);
+    assertThat(endedBefore).containsEntry("run-0", 0).containsEntry("run-39", 39);
   }
 
   @Test

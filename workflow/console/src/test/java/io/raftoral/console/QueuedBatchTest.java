@@ -1,0 +1,92 @@
+package io.raftoral.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.SynchronousQueue;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+
+/** Batches that end runs of which some have places in queues, and others wait for these. */
+class QueuedBatchTest {
+  /** The workflows whose payment has begun. */
+  private static final Queue<String> PAYING = new ConcurrentLinkedQueue<>();
+
+  /** Pays in the queue that its input names. */
+  private static final WorkflowType<String, String> ORDER =
+      WorkflowType.of(
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, bank) -> context.sideEffect("pay", String.class, QueuedBatchTest::payUntilInterrupted).withLimit(bank).call());
+
+  private static TestConsole console;
+
+  /** Returns, so that its place is free at once. */
+  private static String payUntilInterrupted(EffectContext call) {
+    PAYING.add(call.workflowId());
+    try {
+      return new SynchronousQueue<String>().take();
+    } catch (InterruptedException ended) {
+      return "";
+    }
+  }
+
+  @BeforeAll
+  static void open(@TempDir Path directory) {
+    console = TestConsole.open(directory, List.of(ORDER));
+  }
+
+  @AfterAll
+  static void close() {
+    console.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TERMINATE, filter", "TERMINATE, ids", "CANCEL, filter"})
+  void nothingBeginsInThePlacesThatABatchFrees(String action, String by) {
+    RaftoralClient client = console.client();
+    String orders = action + "-" + by;
+    String bank = orders + "-bank";
+    client.queues().put(orders, QueueLimits.atMost(3).withRunningPerKey(1));
+    client.queues().put(bank, QueueLimits.atMost(1));
+    // Ten orders of one customer after the other, so that some that have begun are younger than some that wait.
+    List<String> ids = IntStream.range(0, 30).mapToObj(i -> orders + "-" + i).toList();
+    for (int i = 0; i < ids.size(); i++) {
+      client.with(StartOptions.DEFAULT.withQueue(QueueEntry.in(orders).withKey("customer-" + i / 10))).start(ORDER, ids.get(i), bank);
+    }
+    await().until(() -> client.queues().describe(bank), queue -> queue.running() == 1 && queue.waiting() == 2);
+    await().until(() -> PAYING.stream().anyMatch(ids::contains));
+
+    String meant =
+        by.equals("ids")
+            ? "\"ids\": " + ids.stream().collect(Collectors.joining("\", \"", "[\"", "\"]"))
+            : "\"filter\": {\"idPrefix\": \"" + orders + "\"}";
+    String batch = "/batches/" + console.post("/batches", "{\"action\": \"" + action + "\", " + meant + "}").json().get("batch").asString();
+    JsonNode over = await().until(() -> console.get(batch).json(), view -> view.get("state").asString().equals("FINISHED"));
+
+    assertThat(over.get("done").asInt()).isEqualTo(30);
+    QueueDescription left = await().until(() -> client.queues().describe(orders), queue -> queue.running() + queue.waiting() == 0);
+    assertThat(left.begun()).as("orders that have begun").isEqualTo(3);
+    await().until(() -> client.queues().describe(bank), queue -> queue.running() + queue.waiting() == 0);
+    assertThat(PAYING).filteredOn(ids::contains).hasSize(1);
+  }
+}
