@@ -1,5 +1,6 @@
 package io.raftoral.cli.storm;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.cli.process.NodeProcesses;
 import io.raftoral.cli.text.EventLog;
 import io.raftoral.cli.text.Tone;
@@ -20,7 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.TimeUnit;
 
 /** A flash sale on three node processes that are killed one after the other, and a payment service that must not be overrun. */
 final class Sale {
@@ -31,7 +32,10 @@ final class Sale {
   private static final int OPEN_ORDERS = 200;
 
   private static final int NODE_HEAP_MB = 768;
-  private static final int CLIENTS = 64;
+
+  /** Customers who order at the same time: half of the requests that a node takes from one connection. */
+  private static final int CLIENTS = 512;
+
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
   private static final long POLL_MS = 100;
 
@@ -42,7 +46,6 @@ final class Sale {
   private final Path directory;
   private final EventLog timeline;
   private final Insistence insistence = new Insistence();
-  private final AtomicInteger started = new AtomicInteger();
   private volatile boolean over;
 
   /**
@@ -52,7 +55,7 @@ final class Sale {
    * @param payments what the payment service can take
    * @param lowered how many payments there may be at a time for a while
    * @param latency how long a payment takes
-   * @param pause between kills
+   * @param pause from one kill to the next
    * @param seed of whatever is left to chance
    */
   record Plan(int customers, int each, QueueLimits payments, int lowered, Duration latency, Duration pause, long seed) {
@@ -60,6 +63,13 @@ final class Sale {
       return customers * each;
     }
   }
+
+  /**
+   * What has happened.
+   *
+   * @param acceptedMs from the first order until all were accepted
+   */
+  record Outcome(long acceptedMs, SaleKills kills, @JsonUnwrapped SaleAudit audit) {}
 
   Sale(Plan plan, Path directory, EventLog timeline) {
     this.plan = plan;
@@ -74,7 +84,7 @@ final class Sale {
   }
 
   /** Runs it all. */
-  SaleAudit run() throws IOException, InterruptedException {
+  Outcome run() throws IOException, InterruptedException {
     try (PaymentService service = PaymentService.start(plan.latency());
         NodeProcesses nodes = new NodeProcesses(directory, NODE_HEAP_MB, "--effects-url", service.url(), "--owners", "every-node")) {
       nodes.start(NodeProcesses.NAMES);
@@ -83,16 +93,18 @@ final class Sale {
           ExecutorService threads = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
         put(client, ORDERS, QueueLimits.atMost(OPEN_ORDERS).withRunningPerKey(1));
         put(client, SaleOrder.PAYMENTS, plan.payments());
-        Future<Void> killer = begin(threads, () -> kill(nodes));
+        Future<SaleKills> killer = begin(threads, () -> kill(nodes));
         Future<SaleAudit.Lowered> operator = begin(threads, () -> lower(client, service));
         try {
+          long beganNanos = System.nanoTime();
           order(client, killer);
+          long acceptedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
           timeline.event("all " + plan.orders() + " orders are accepted");
           awaitEnd(client, service, killer);
           over = true;
           timeline.event("all have ended");
-          end(killer);
-          return SaleAudit.of(plan.customers(), plan.each(), plan.payments(), end(operator), service.payments());
+          SaleKills kills = end(killer);
+          return new Outcome(acceptedMs, kills, SaleAudit.of(plan.customers(), plan.each(), plan.payments(), end(operator), service.payments()));
         } finally {
           over = true;
           threads.shutdownNow();
@@ -128,8 +140,8 @@ final class Sale {
   }
 
   /** Each customer has one order accepted after the other. */
-  private void order(RaftoralClient client, Future<Void> killer) throws InterruptedException {
-    try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS, Thread.ofPlatform().daemon().factory())) {
+  private void order(RaftoralClient client, Future<SaleKills> killer) throws InterruptedException {
+    try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS, Thread.ofVirtual().factory())) {
       List<Future<Integer>> customers = new ArrayList<>();
       for (int i = 0; i < plan.customers(); i++) {
         int customer = i;
@@ -141,7 +153,6 @@ final class Sale {
                   for (int number = 0; number < plan.each(); number++) {
                     String id = SaleAudit.id(customer, number);
                     insistence.ask(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
-                    started.incrementAndGet();
                   }
                   return plan.each();
                 }));
@@ -161,13 +172,13 @@ final class Sale {
   }
 
   /** Without nodes that are killed the sale would show nothing. */
-  private static void checkGoesOn(Future<Void> killer) throws InterruptedException {
+  private static void checkGoesOn(Future<SaleKills> killer) throws InterruptedException {
     if (killer.isDone()) {
       end(killer);
     }
   }
 
-  private void awaitEnd(RaftoralClient client, PaymentService service, Future<Void> killer) throws InterruptedException {
+  private void awaitEnd(RaftoralClient client, PaymentService service, Future<SaleKills> killer) throws InterruptedException {
     while (true) {
       checkGoesOn(killer);
       QueueDescription orders = queue(client, ORDERS);
@@ -182,24 +193,35 @@ final class Sale {
     }
   }
 
-  private Void kill(NodeProcesses nodes) throws IOException, InterruptedException {
+  private SaleKills kill(NodeProcesses nodes) throws IOException, InterruptedException {
     Random random = new Random(plan.seed());
-    while (true) {
-      long endNanos = System.nanoTime() + plan.pause().toNanos();
-      while (System.nanoTime() < endNanos) {
-        if (over) {
-          return null;
-        }
-        Thread.sleep(POLL_MS);
-      }
-      String victim = NodeProcesses.NAMES.get(random.nextInt(NodeProcesses.NAMES.size()));
-      nodes.kill(List.of(victim));
-      timeline.event("kill -9 " + victim, Tone.STRONG);
-      nodes.start(List.of(victim));
-    }
+    return SaleKills.onABeat(
+        plan.pause(),
+        new SaleKills.Scene() {
+          @Override
+          public long nowNanos() {
+            return System.nanoTime();
+          }
+
+          @Override
+          public boolean lastsUntil(long nanos) throws InterruptedException {
+            while (!over && System.nanoTime() < nanos) {
+              TimeUnit.NANOSECONDS.sleep(Math.min(nanos - System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(POLL_MS)));
+            }
+            return !over;
+          }
+
+          @Override
+          public void killAndRestart() throws IOException, InterruptedException {
+            String victim = NodeProcesses.NAMES.get(random.nextInt(NodeProcesses.NAMES.size()));
+            nodes.kill(List.of(victim));
+            timeline.event("kill -9 " + victim, Tone.STRONG);
+            nodes.start(List.of(victim));
+          }
+        });
   }
 
-  /** Lowers the limit when a third of the orders are paid, and lifts it again. */
+  /** Lowers the limit when a third of the orders are paid, and lifts it after a pause, or while a third are left to show that. */
   private SaleAudit.Lowered lower(RaftoralClient client, PaymentService service) throws InterruptedException {
     while (service.count() < plan.orders() / 3) {
       Thread.sleep(POLL_MS);
@@ -214,7 +236,9 @@ final class Sale {
     } while (payments.limits().running() != plan.lowered() || payments.running() > plan.lowered());
     long fromNanos = System.nanoTime();
     timeline.event("those that had begun before have ended, or their node has been dead for long enough");
-    Thread.sleep(plan.pause());
+    while (System.nanoTime() - fromNanos < plan.pause().toNanos() && service.count() < plan.orders() * 2 / 3) {
+      Thread.sleep(POLL_MS);
+    }
     awaitPayment(service, fromNanos);
     long toNanos = System.nanoTime();
     put(client, SaleOrder.PAYMENTS, plan.payments());

@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -19,15 +18,20 @@ import java.util.concurrent.TimeUnit;
  * @param payments calls that the service has taken
  * @param mostAtATime calls under way at one moment
  * @param mostWhileLowered the same while the lower limit held
+ * @param mostAfterwards the same after it was lifted
  * @param mostInASecond calls that have begun within one second, wherever it begins
+ * @param mostInTenSeconds the same within ten
  * @param faults promises that were broken, in words
  */
-record SaleAudit(int orders, int payments, int mostAtATime, int mostWhileLowered, int mostInASecond, List<String> faults) {
-  /** A payment reaches the service so much later at most, on a machine that is busy, than its turn has come. */
-  private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
-
+record SaleAudit(
+    int orders,
+    int payments,
+    int mostAtATime,
+    int mostWhileLowered,
+    int mostAfterwards,
+    int mostInASecond,
+    int mostInTenSeconds,
+    List<String> faults) {
   /**
    * A time in which a lower limit held: all that had begun under the former one had ended by then.
    *
@@ -61,14 +65,33 @@ record SaleAudit(int orders, int payments, int mostAtATime, int mostWhileLowered
       faults.add("no payment began while the limit was " + lowered.running() + ", so nothing shows that it holds; if none was left, "
           + "have more orders");
     }
-    int inWindow = within(payments, WINDOW_NANOS);
-    double allowed = limits.burst() + limits.rate() * (WINDOW_NANOS + LATE_NANOS) / 1e6 / limits.period().toMillis();
-    if (limits.rate() > 0 && inWindow > allowed) {
-      faults.add(String.format(Locale.ROOT, "%d payments have begun within 10 s, where %.0f may", inWindow, allowed));
+    int mostAfterwards = atATime(payments, lowered.toNanos(), Long.MAX_VALUE);
+    if (lowered.running() < limits.running() && mostAfterwards <= lowered.running()) {
+      faults.add("at most " + mostAfterwards + " payments at a time after the limit was " + limits.running() + " again, so nothing shows "
+          + "that it was lifted; if no more were wanted, have more customers and orders, or a longer latency");
     }
+    int inASecond = rate(payments, limits, 1, faults);
+    int inTenSeconds = rate(payments, limits, 10, faults);
     order(customers, each, payments, faults);
     oneAtATime(customers, each, payments, faults);
-    return new SaleAudit(customers * each, payments.size(), most, mostLowered, within(payments, TimeUnit.SECONDS.toNanos(1)), faults);
+    return new SaleAudit(customers * each, payments.size(), most, mostLowered, mostAfterwards, inASecond, inTenSeconds, faults);
+  }
+
+  /**
+   * How many calls a service may see begin within so many seconds, as docs/queues.md promises: the places that the rate gives in that time,
+   * and those that were given before, whose bodies were held up.
+   */
+  static long mayBegin(QueueLimits limits, int seconds) {
+    return limits.burst() + limits.rate() * TimeUnit.SECONDS.toMillis(seconds) / limits.period().toMillis() + limits.running();
+  }
+
+  /** Returns the most calls that have begun within so many seconds. */
+  private static int rate(List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
+    int most = within(payments, TimeUnit.SECONDS.toNanos(seconds));
+    if (limits.rate() > 0 && most > mayBegin(limits, seconds)) {
+      faults.add(most + " payments have begun within " + seconds + " s, where " + mayBegin(limits, seconds) + " may");
+    }
+    return most;
   }
 
   /** The most calls that were under way at one moment of a time. */

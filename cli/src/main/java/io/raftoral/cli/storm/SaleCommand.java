@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
       "Exit code 0 only if the service never saw more than it was promised, and every customer's orders in their order."
     },
     mixinStandardHelpOptions = true)
-public final class SaleCommand extends TrialCommand<SaleAudit> {
+public final class SaleCommand extends TrialCommand<Sale.Outcome> {
   @Option(names = "--customers", paramLabel = "N", description = "How many there are (default: ${DEFAULT-VALUE}).")
   private int customers = 100;
 
@@ -42,7 +42,7 @@ public final class SaleCommand extends TrialCommand<SaleAudit> {
   @Option(names = "--kept-for", paramLabel = "TIME", description = "How long a dead node's places are kept (default: 6s).")
   private Duration keptFor = Duration.ofSeconds(6);
 
-  @Option(names = "--every", paramLabel = "TIME", description = "How long to wait before the next kill (default: 10s).")
+  @Option(names = "--every", paramLabel = "TIME", description = "From one kill to the next, unless the node takes longer to come back (default: 10s).")
   private Duration pause = Duration.ofSeconds(10);
 
   /** The command, writing to {@code screen}. */
@@ -64,24 +64,44 @@ public final class SaleCommand extends TrialCommand<SaleAudit> {
   }
 
   @Override
-  SaleAudit run(Path directory, EventLog timeline) throws IOException, InterruptedException {
-    QueueLimits payments = QueueLimits.atMost(running).withRate(rate, Duration.ofSeconds(1)).withKeptFor(keptFor);
-    return new Sale(new Sale.Plan(customers, orders, payments, lowered, latency, pause, seed), directory, timeline).run();
+  Sale.Outcome run(Path directory, EventLog timeline) throws IOException, InterruptedException {
+    return new Sale(new Sale.Plan(customers, orders, payments(), lowered, latency, pause, seed), directory, timeline).run();
+  }
+
+  private QueueLimits payments() {
+    return QueueLimits.atMost(running).withRate(rate, Duration.ofSeconds(1)).withKeptFor(keptFor);
   }
 
   @Override
-  void print(SaleAudit audit) {
-    line(audit.orders(), "orders accepted, each paid, and those of each customer in their order");
+  void print(Sale.Outcome outcome) {
+    SaleAudit audit = outcome.audit();
+    SaleKills kills = outcome.kills();
+    line(audit.orders(), "orders accepted in " + seconds(outcome.acceptedMs()) + ", each paid, and those of each customer in their order");
+    String intervals = ", every " + seconds(kills.meanIntervalMs()) + " on average, at most " + seconds(kills.longestIntervalMs()) + " apart";
+    line(kills.count(), "nodes killed" + (kills.count() > 1 ? intervals : ""));
+    if (kills.late() > 0) {
+      line(kills.late(), "of them later than after " + seconds(pause.toMillis()) + ", as the one before was not back yet");
+    }
     line(audit.payments() - audit.orders(), "payments made again, as their node had died");
     line(audit.mostAtATime(), "payments at a time, at most; " + running + " may be");
     line(audit.mostWhileLowered(), "while " + lowered + " may be");
-    line(audit.mostInASecond(), "have begun within a second, at most");
+    line(audit.mostAfterwards(), "when " + running + " may be again");
+    line(audit.mostInASecond(), "have begun within a second, at most" + mayBegin(1));
+    line(audit.mostInTenSeconds(), "within ten seconds" + mayBegin(10));
     line(audit.faults().size(), "broken promises");
   }
 
+  private String mayBegin(int seconds) {
+    return rate == 0 ? "" : String.format(Locale.ROOT, "; %,d may", SaleAudit.mayBegin(payments(), seconds));
+  }
+
+  private static String seconds(long ms) {
+    return String.format(Locale.ROOT, "%.1f s", ms / 1e3);
+  }
+
   @Override
-  List<String> faults(SaleAudit result) {
-    return result.faults();
+  List<String> faults(Sale.Outcome result) {
+    return result.audit().faults();
   }
 
   private void line(int number, String what) {

@@ -6,9 +6,12 @@ import io.raftoral.cli.storm.PaymentService.Payment;
 import io.raftoral.cli.storm.SaleAudit.Lowered;
 import io.raftoral.workflow.QueueLimits;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The log of the payment service is held against what was promised. */
 class SaleAuditTest {
@@ -18,6 +21,10 @@ class SaleAuditTest {
 
   /** Made while the limit is lowered. */
   private static final Payment LAST = payment(0, 1, 1_500, 1_600);
+
+  /** Of a third customer and a fourth, which show that it was lifted. */
+  private static final List<Payment> AFTERWARDS =
+      List.of(payment(2, 0, 3_000, 3_100), payment(3, 0, 3_050, 3_150), payment(2, 1, 3_200, 3_300), payment(3, 1, 3_300, 3_400));
 
   private static Payment payment(int customer, int number, long fromMs, long toMs) {
     return new Payment(SaleAudit.id(customer, number), 1, fromMs * MS, toMs * MS);
@@ -33,7 +40,7 @@ class SaleAuditTest {
   }
 
   private static SaleAudit audit(Payment... payments) {
-    return SaleAudit.of(2, 2, LIMITS, LOWERED, List.of(payments));
+    return SaleAudit.of(4, 2, LIMITS, LOWERED, Stream.concat(Stream.of(payments), AFTERWARDS.stream()).toList());
   }
 
   @Test
@@ -41,7 +48,13 @@ class SaleAuditTest {
     SaleAudit audit =
         audit(payment(1, 1, 300, 400), payment(0, 0, 0, 100), payment(1, 0, 50, 150), repeated(0, 0, 100, 200), LAST);
     assertThat(audit.faults()).isEmpty();
-    assertThat(audit).extracting(SaleAudit::orders, SaleAudit::payments, SaleAudit::mostAtATime, SaleAudit::mostWhileLowered).containsExactly(4, 5, 2, 1);
+    assertThat(audit).isEqualTo(new SaleAudit(8, 9, 2, 1, 2, 4, 9, List.of()));
+  }
+
+  @Test
+  void programsReadTheAuditBesideTheKills() {
+    JsonNode json = JsonMapper.shared().readTree(JsonMapper.shared().writeValueAsString(new Sale.Outcome(7, new SaleKills(3, 0, 0, 0), audit(LAST))));
+    assertThat(Stream.of("/acceptedMs", "/kills/count", "/orders").map(at -> json.requiredAt(at).asInt())).containsExactly(7, 3, 8);
   }
 
   @Test
@@ -79,11 +92,28 @@ class SaleAuditTest {
     assertThat(audit(payment(0, 0, 990, 1_100), payment(1, 0, 1_050, 1_100), payment(0, 1, 2_000, 2_100), payment(1, 1, 2_050, 2_100)).faults())
         .containsExactly("2 payments at a time, after the limit was lowered to 1");
     assertThat(audit(payment(0, 1, 0, 10), payment(0, 0, 20, 30), payment(1, 0, 1_040, 1_050)).faults())
-        .containsExactly("sale-0-0 was paid after number 1", "3 orders were paid, of 4");
-    List<Payment> many = new ArrayList<>();
-    for (int i = 0; i < 112; i++) {
-      many.add(payment(0, i, 80L * i, 80L * i + 10));
-    }
-    assertThat(SaleAudit.of(1, 112, LIMITS, LOWERED, many).faults()).containsExactly("112 payments have begun within 10 s, where 111 may");
+        .containsExactly("sale-0-0 was paid after number 1", "7 orders were paid, of 8");
+  }
+
+  @Test
+  void aLimitThatStaysLoweredDoesNotPass() {
+    List<Payment> oneByOne = List.of(payment(0, 0, 1_000, 1_100), payment(1, 0, 1_100, 2_100), payment(0, 1, 2_100, 2_200), payment(1, 1, 2_200, 2_300));
+    assertThat(SaleAudit.of(2, 2, LIMITS, LOWERED, oneByOne).faults())
+        .singleElement()
+        .asString()
+        .startsWith("at most 1 payments at a time after the limit was 2 again");
+  }
+
+  private static List<String> faultsOfPayments(int count, long everyMs) {
+    List<Payment> many = IntStream.range(0, count).mapToObj(i -> payment(0, i, everyMs * i, everyMs * i + 10)).toList();
+    return SaleAudit.of(1, count, LIMITS, new Lowered(2, 0, 1_000 * MS), many).faults();
+  }
+
+  @Test
+  void theBurstTheRateAndThoseThatHadTheirPlacesMayBeginInASecondAndInTen() {
+    assertThat(faultsOfPayments(13, 20)).isEmpty();
+    assertThat(faultsOfPayments(14, 20)).containsExactly("14 payments have begun within 1 s, where 13 may");
+    assertThat(faultsOfPayments(103, 80)).isEmpty();
+    assertThat(faultsOfPayments(104, 80)).containsExactly("104 payments have begun within 10 s, where 103 may");
   }
 }

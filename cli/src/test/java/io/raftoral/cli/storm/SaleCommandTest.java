@@ -26,10 +26,11 @@ class SaleCommandTest {
   @Test
   @Timeout(600)
   void thePaymentServiceIsNotOverrunWhileNodesAreKilledAndTheLimitIsChanged() {
-    int exitCode = run("--customers", "30", "--orders", "5", "--running", "10", "--lowered", "2", "--every", "3s", "--kept-for", "5s");
+    int exitCode = run("--customers", "30", "--orders", "8", "--running", "10", "--lowered", "2", "--every", "3s", "--kept-for", "5s");
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
-    assertThat(out.toString()).contains("kill -9 n", "payments are limited to 2 at a time", "150  orders accepted", " 0  broken promises\n", "sale: ok");
+    assertThat(out.toString())
+        .contains("kill -9 n", "payments are limited to 2 at a time", "240  orders accepted in ", "nodes killed", " 0  broken promises\n", "sale: ok");
   }
 
   @Test

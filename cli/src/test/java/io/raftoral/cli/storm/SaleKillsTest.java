@@ -1,0 +1,59 @@
+package io.raftoral.cli.storm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When nodes are killed, by a clock that only the test moves. */
+class SaleKillsTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final List<Long> killedAtSeconds = new ArrayList<>();
+
+  /** A sale with a kill every ten seconds, whose nodes take so long to come back. */
+  private SaleKills sale(long lastsSeconds, long... downSeconds) throws IOException, InterruptedException {
+    return SaleKills.onABeat(
+        Duration.ofSeconds(10),
+        new SaleKills.Scene() {
+          private long nowNanos;
+
+          @Override
+          public long nowNanos() {
+            return nowNanos;
+          }
+
+          @Override
+          public boolean lastsUntil(long nanos) {
+            nowNanos = Math.max(nowNanos, nanos);
+            return nowNanos < lastsSeconds * SECOND;
+          }
+
+          @Override
+          public void killAndRestart() {
+            killedAtSeconds.add(nowNanos / SECOND);
+            nowNanos += downSeconds[killedAtSeconds.size() - 1] * SECOND;
+          }
+        });
+  }
+
+  @Test
+  void theTimeThatANodeIsDownDoesNotPutTheNextKillOff() throws Exception {
+    assertThat(sale(45, 3, 9, 10, 4)).isEqualTo(new SaleKills(4, 0, 10_000, 10_000));
+    assertThat(killedAtSeconds).containsExactly(10L, 20L, 30L, 40L);
+  }
+
+  @Test
+  void aKillWaitsForTheNodeThatIsStillDownAndIsCountedAsLate() throws Exception {
+    assertThat(sale(50, 3, 16, 3, 30)).isEqualTo(new SaleKills(4, 1, 12_000, 16_000));
+    assertThat(killedAtSeconds).containsExactly(10L, 20L, 36L, 46L);
+  }
+
+  @Test
+  void aSaleThatIsOverBeforeTheFirstBeatHasNoKills() throws Exception {
+    assertThat(sale(9)).isEqualTo(new SaleKills(0, 0, 0, 0));
+  }
+}
