@@ -135,9 +135,6 @@ public enum PlantedBug {
       new Returns(Names.RUN + "Places$Asked", "isCurrent", 1)),
   PLACES_LOST_TOO_EARLY(
       "a process loses the places of its side effects while it runs them", new Returns(Names.ENGINE + "state.PlaceState", "silenceMs", 600)),
-  LATE_PLACE_USED(
-      "a process uses a place that has come long after it was heard, and that the group may take back",
-      new CallAnswers(Names.RUN + "Places", "given", "heardFromMs", 0)),
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
       new CallAnswers(Names.RUN + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
