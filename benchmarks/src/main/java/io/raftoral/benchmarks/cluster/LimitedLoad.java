@@ -47,11 +47,11 @@ public final class LimitedLoad implements AutoCloseable {
     /** Keys, and so many at a time: of many workflows, most wait for their turn. */
     BOTH;
 
-    private final QueueEntry entry = QueueEntry.in(name().toLowerCase(Locale.ROOT));
+    private final String label = name().toLowerCase(Locale.ROOT);
 
     /** As the command line has it. It is the name of its queue too. */
     public String label() {
-      return entry.queue();
+      return label;
     }
 
     private QueueLimits limits() {
@@ -99,8 +99,8 @@ public final class LimitedLoad implements AutoCloseable {
       Effect<String> effect =
           switch (now) {
             case NONE -> free;
-            case RUNNING, RATE -> free.withLimit(now.entry);
-            case KEY, BOTH -> free.withLimit(now.entry.withKey(context.workflowId() + "/" + step));
+            case RUNNING, RATE -> free.withLimit(QueueEntry.in(now.label()));
+            case KEY, BOTH -> free.withLimit(QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
           };
       effect.call();
     }
