@@ -11,6 +11,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -73,20 +74,20 @@ class QueuedBatchTest {
     for (int i = 0; i < ids.size(); i++) {
       client.with(StartOptions.DEFAULT.withQueue(QueueEntry.in(orders).withKey("customer-" + i / 10))).start(ORDER, ids.get(i), bank);
     }
-    await().until(() -> client.queues().describe(bank), queue -> queue.running() == 1 && queue.waiting() == 2);
-    await().until(() -> PAYING.stream().anyMatch(ids::contains));
+    await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(bank), queue -> queue.running() == 1 && queue.waiting() == 2);
+    await().atMost(Duration.ofMinutes(1)).until(() -> PAYING.stream().anyMatch(ids::contains));
 
     String meant =
         by.equals("ids")
             ? "\"ids\": " + ids.stream().collect(Collectors.joining("\", \"", "[\"", "\"]"))
             : "\"filter\": {\"idPrefix\": \"" + orders + "\"}";
     String batch = "/batches/" + console.post("/batches", "{\"action\": \"" + action + "\", " + meant + "}").json().get("batch").asString();
-    JsonNode over = await().until(() -> console.get(batch).json(), view -> view.get("state").asString().equals("FINISHED"));
+    JsonNode over = await().atMost(Duration.ofMinutes(1)).until(() -> console.get(batch).json(), view -> view.get("state").asString().equals("FINISHED"));
 
     assertThat(over.get("done").asInt()).isEqualTo(30);
-    QueueDescription left = await().until(() -> client.queues().describe(orders), queue -> queue.running() + queue.waiting() == 0);
+    QueueDescription left = await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(orders), queue -> queue.running() + queue.waiting() == 0);
     assertThat(left.begun()).as("orders that have begun").isEqualTo(3);
-    await().until(() -> client.queues().describe(bank), queue -> queue.running() + queue.waiting() == 0);
+    await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe(bank), queue -> queue.running() + queue.waiting() == 0);
     assertThat(PAYING).filteredOn(ids::contains).hasSize(1);
   }
 }

@@ -35,6 +35,9 @@ final class EngineReplica implements Replica {
   /** How long the first starts of a new cluster wait for members that are not up. */
   private static final long START_PATIENCE_MS = 1_000;
 
+  /** How long for shares, when all members have been up. JVMs that have just begun may take more than a second. */
+  private static final long SHARING_PATIENCE_MS = 3_000;
+
   /** How long they wait if all members are, and only have to say it: a slow disk may make that take a while. */
   private static final long LONG_START_PATIENCE_MS = 30_000;
 
@@ -196,7 +199,7 @@ final class EngineReplica implements Replica {
     if (sharingNanos == 0) {
       sharingNanos = now;
     }
-    if (now - sharingNanos > TimeUnit.MILLISECONDS.toNanos(START_PATIENCE_MS)) {
+    if (now - sharingNanos > TimeUnit.MILLISECONDS.toNanos(SHARING_PATIENCE_MS)) {
       begun = true;
       return null;
     }

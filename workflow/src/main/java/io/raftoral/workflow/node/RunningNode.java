@@ -267,7 +267,12 @@ final class RunningNode implements RaftoralNode, Measured {
       boolean follows = handOver();
       Ownership ownership = parts.engine.ownership();
       if (ownership.isShared()) {
-        drain(Deadline.after(settings.electionTimeout()));
+        // Another node that closes may hand over to this one meanwhile.
+        BooleanSupplier elected = () -> follows && parts.engine.leadership().role().leads();
+        await(() -> elected.getAsBoolean() || parts.engine.drained(), Deadline.after(settings.electionTimeout()));
+        if (elected.getAsBoolean()) {
+          var _ = handOver();
+        }
       } else if (follows && ownership.owners().inForce()) {
         // Only a leader is to act, so there was nobody to give the workflows to before.
         ownership.permit().close(false);

@@ -288,6 +288,24 @@ class OwnersTest {
   }
 
   @Test
+  void aNodeThatHasGivenAllAwayStaysWhileAnotherOneThatClosesWaitsForAnEffect() {
+    TestCluster three = three();
+    three.world.block();
+    var _ = start(three, 2, idOf(three, 2, "order-"), "l");
+    three.settle();
+    List.of(2, 3).forEach(node -> three.engine(node).drained());
+    three.advance(2_000);
+    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
+    assertThat(three.engine(3).drained()).isFalse();
+
+    three.world.unblock();
+    three.advance(100);
+    assertThat(three.engine(2).drained()).isTrue();
+    three.advance(100);
+    assertThat(three.engine(3).drained()).isTrue();
+  }
+
+  @Test
   void aLeaderThatActsForAllAgainClosesAsIfThereHadNeverBeenOwners() {
     TestCluster three = three();
     var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", withoutOwners(three.engine(3).views().types()), "no more"));

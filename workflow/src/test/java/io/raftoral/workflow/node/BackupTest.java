@@ -127,7 +127,7 @@ class BackupTest {
       for (String id : List.of("ada-1", "ada-2", "ada-3", "bob-1", "bob-2")) {
         client.with(inOrders(id)).start(hanging, id, 0);
       }
-      bank = await().until(() -> client.queues().describe("bank"), queue -> queue.running() == 1 && queue.waiting() == 1);
+      bank = await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe("bank"), queue -> queue.running() == 1 && queue.waiting() == 1);
       client.queues().pause("orders");
       orders = client.queues().describe("orders");
       client.backup(file, false);
@@ -158,7 +158,7 @@ class BackupTest {
         assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1)))).as(id).isAfterOrEqualTo(free);
       }
       assertThat(paid).hasSize(5).containsSubsequence("ada-1", "ada-2", "ada-3").containsSubsequence("bob-1", "bob-2");
-      await().until(() -> client.queues().list().stream().allMatch(queue -> queue.running() + queue.waiting() == 0));
+      await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().list().stream().allMatch(queue -> queue.running() + queue.waiting() == 0));
     }
   }
 

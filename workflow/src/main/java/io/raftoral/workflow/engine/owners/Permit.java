@@ -70,6 +70,10 @@ public final class Permit {
   private volatile long wantedNanos;
 
   private volatile boolean busy;
+
+  /** Whether another process that closes may need this one for a quorum. */
+  private volatile boolean othersBusy = true;
+
   private volatile boolean closing;
   private volatile boolean stopped;
 
@@ -148,13 +152,17 @@ public final class Permit {
   private void ask(boolean urgent, Consumer<Boolean> told) {
     long askedMs = runtime.nowMs();
     long askedNanos = runtime.nanoTime();
+    boolean closes = closing;
     Futures.whenDone(
-        leader.ask(closing || !reasonsToLeave.isEmpty(), closing, busy, urgent || closing),
+        leader.ask(closes || !reasonsToLeave.isEmpty(), closes, busy, urgent || closes),
         answer -> {
           boolean counts = answer instanceof Answer.Permit permit && granted(new Granted(askedNanos, askedMs, permit.version()));
           told.accept(counts);
-          if (answer instanceof Answer.Permit permit && (permit.give() > 0 || permit.othersBusy())) {
-            wantedNanos = runtime.nanoTime();
+          if (closes && answer instanceof Answer.Permit permit) {
+            othersBusy = permit.othersBusy();
+            if (permit.give() > 0 || permit.othersBusy()) {
+              wantedNanos = runtime.nanoTime();
+            }
           }
           if (answer instanceof Answer.Permit permit && permit.to() != null && permit.give() > 0) {
             giver.give(permit.to(), permit.give(), permit.of());
@@ -208,9 +216,13 @@ public final class Permit {
     }
   }
 
-  /** Whether this process closes, nobody takes its workflows, and no other one that closes needs it for a quorum. */
-  public boolean isUnwanted() {
-    return closing && runtime.nanoTime() - wantedNanos > times.presentMs() * NANOS_PER_MS;
+  /**
+   * Whether this process, which closes, has nothing more to stay for: nobody takes its workflows, and no other one needs it for a quorum.
+   *
+   * @param acts whether it has any
+   */
+  public boolean isUnwanted(boolean acts) {
+    return !acts && !othersBusy || runtime.nanoTime() - wantedNanos > times.presentMs() * NANOS_PER_MS;
   }
 
   /**

@@ -408,7 +408,7 @@ public final class Runs {
       return !busy;
     }
     ownership.permit().close(busy);
-    return !ownership.acts() || !busy && ownership.permit().isUnwanted();
+    return !busy && ownership.permit().isUnwanted(ownership.acts());
   }
 
   /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
