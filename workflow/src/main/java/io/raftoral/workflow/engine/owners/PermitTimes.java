@@ -15,6 +15,8 @@ public record PermitTimes(long electionMs) {
   /** How long it may take to interrupt side effects. */
   private static final long INTERRUPT_MS = 50;
 
+  private static final long MS_PER_SECOND = 1_000;
+
   /** How often a process asks for its permit. */
   long askMs() {
     return Math.max(1, electionMs / 5);
@@ -58,9 +60,9 @@ public record PermitTimes(long electionMs) {
     return electionMs;
   }
 
-  /** One that takes this long for it loses them. */
+  /** One that takes this long for it loses them. A store stands still for seconds now and then, however short the election timeout is. */
   long stuckMs() {
-    return 5 * electionMs;
+    return 5 * Math.max(electionMs, MS_PER_SECOND);
   }
 
   /** Who has asked within this time counts as present, and may get workflows. */
