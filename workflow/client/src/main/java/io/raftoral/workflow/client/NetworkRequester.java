@@ -187,7 +187,9 @@ final class NetworkRequester implements Requester {
         }
       } catch (TimeoutException | CancellationException e) {
         maybeExecuted = true;
-        problem = target + " did not answer";
+        // An attempt that the deadline has cut short is the last one, and must not hide why those before it failed.
+        boolean follows = timeoutMs < ATTEMPT_MS && !problem.equals(NOTHING_YET);
+        problem = (follows ? problem + "; then " : "") + target + " did not answer";
       } catch (InvalidProtocolBufferException e) {
         maybeExecuted = true;
         problem = target + " answered what this client does not understand: " + e.getMessage();

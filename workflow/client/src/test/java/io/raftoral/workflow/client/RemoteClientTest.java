@@ -119,6 +119,15 @@ class RemoteClientTest {
   }
 
   @Test
+  void aLastAttemptThatRunsOutOfTimeDoesNotHideWhyThoseBeforeFailed() {
+    RequestFailedException refused = new RequestFailedException(Reason.UNREACHABLE, A + " has another certificate", false);
+    node(A).then((request, timeout) -> CompletableFuture.failedFuture(refused)).then((request, timeout) -> new CompletableFuture<>());
+    try (RaftoralClient client = client(Duration.ofMillis(500), A)) {
+      assertThatThrownBy(() -> client.list(RunFilter.ALL)).hasMessageContaining("has another certificate");
+    }
+  }
+
+  @Test
   void startThatMayHaveHappenedIsUnknown() {
     node(A).thenBreak().thenDown();
     try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
