@@ -57,6 +57,13 @@ task('The overview says what needs somebody, and leads there', async page => {
   assert.match(page.url(), /type=order-fulfilment&status=COMPLETED/);
 });
 
+task('The labels of each node are shown, as text', async page => {
+  const nodes = page.getByRole('region', { name: 'Nodes' });
+  await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();
+  const column = (await nodes.getByRole('columnheader').allTextContents()).indexOf('Labels') + 1;
+  assert.deepEqual(await nodes.locator(`tbody td:nth-child(${column})`).allTextContents(), ['', 'eu, gpu', '<b>ssd</b>']);
+});
+
 task('A failed run is restarted where the overview shows it', async page => {
   const needed = page.getByRole('region', { name: 'Runs that need somebody' });
   await needed.getByRole('button', { name: 'Restart order-41' }).click();

@@ -237,6 +237,8 @@ function Rates(): JSX.Element {
 }
 
 function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
+  // Most clusters have none, and need no column for them.
+  const withLabels = cluster.nodes.some(node => (node.labels ?? []).length > 0);
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label="Nodes">
       <table>
@@ -259,12 +261,13 @@ function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
             <th scope="col" class="right">
               Open runs
             </th>
+            {withLabels && <th scope="col">Labels</th>}
             <th scope="col">Address</th>
           </tr>
         </thead>
         <tbody>
           {cluster.nodes.map(node => (
-            <NodeRow key={node.node} node={node} />
+            <NodeRow key={node.node} node={node} withLabels={withLabels} />
           ))}
         </tbody>
       </table>
@@ -272,7 +275,7 @@ function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
   );
 }
 
-function NodeRow({ node }: { node: Node }): JSX.Element {
+function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX.Element {
   const own = useOwnNode();
   const clock = node.clockAheadMs;
   const disk = node.freeDiskBytes;
@@ -307,6 +310,11 @@ function NodeRow({ node }: { node: Node }): JSX.Element {
         </>
       ) : (
         <td colSpan={5} />
+      )}
+      {withLabels && (
+        <td>
+          <Text value={(node.labels ?? []).join(', ')} />
+        </td>
       )}
       <td>
         <Text value={node.address} />

@@ -33,6 +33,7 @@ export function cluster(): Cluster {
     clockAheadMs: name === 'n3' ? 740 : 2,
     console: 'http://127.0.0.1:718' + name.slice(1),
     format: 3,
+    labels: name === 'n2' ? ['eu', 'gpu'] : name === 'n3' ? ['<b>ssd</b>'] : [],
     warnings: [],
   });
   return {

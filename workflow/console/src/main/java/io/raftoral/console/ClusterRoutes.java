@@ -171,6 +171,7 @@ final class ClusterRoutes {
         @Nullable Long clockAheadMs,
         @Nullable String console,
         @Nullable Integer format,
+        List<String> labels,
         List<String> warnings) {}
 
     /** A cluster as the client says it. */
@@ -219,6 +220,7 @@ final class ClusterRoutes {
           node.clockAheadMs(),
           reachable(node),
           node.format() == 0 ? null : node.format(),
+          node.labels(),
           node.warnings());
     }
   }

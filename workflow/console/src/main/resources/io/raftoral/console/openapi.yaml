@@ -1146,6 +1146,7 @@ components:
         clockAheadMs: {type: [integer, "null"], format: int64, description: "How far its clock is ahead of the median of all, if that is known"}
         console: {type: [string, "null"], description: "Where its console is, if more than its own machine can reach that"}
         format: {type: [integer, "null"], description: "What log and state may hold: from 3 on, actions can name the `run` that they are meant for"}
+        labels: {type: array, items: {type: string}, description: "What it was started with as `--label`, sorted. Types that need a label run only on nodes that have it"}
         warnings: {type: array, items: {type: string}, description: "What an operator should solve"}
 
     Statistics:

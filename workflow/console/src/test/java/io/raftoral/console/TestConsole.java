@@ -40,7 +40,7 @@ final class TestConsole implements AutoCloseable {
   }
 
   static TestConsole open(Path directory, List<WorkflowType<?, ?>> types, ConsoleOptions options) {
-    var builder = Raftoral.node("n1").cluster("test").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory);
+    var builder = Raftoral.node("n1").cluster("test").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).label("gpu", "eu");
     types.forEach(builder::register);
     RaftoralNode node = builder.start();
     ConsoleProvider.Home home = new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
