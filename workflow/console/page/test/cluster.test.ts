@@ -59,6 +59,17 @@ async function ask<T>(url: string, body?: unknown): Promise<T> {
   }
 }
 
+/** A founder that is late has no vote at first, and until then the others need each other. */
+async function whenAllVote(): Promise<Cluster> {
+  for (;;) {
+    const now = await ask<Cluster>(cluster.nodes[0]!.url + 'api/v1/cluster');
+    if (now.leader !== null && now.nodes.every(node => node.reachable && node.role !== 'learner')) {
+      return now;
+    }
+    await new Promise(later => setTimeout(later, 200));
+  }
+}
+
 test('Texts that somebody has sent to a workflow come back as text', { skip, timeout: PATIENCE_MS }, async () => {
   const { page, faults } = tab;
   const console = cluster.nodes[0]!.url;
@@ -84,7 +95,7 @@ test('Texts that somebody has sent to a workflow come back as text', { skip, tim
 
 test('A run goes on before the eyes of its reader when the leader is killed', { skip, timeout: PATIENCE_MS }, async () => {
   const { page, faults } = tab;
-  const { leader } = await ask<Cluster>(cluster.nodes[0]!.url + 'api/v1/cluster');
+  const { leader } = await whenAllVote();
   const killed = cluster.nodes.find(node => node.name === leader)!;
   const watched = cluster.nodes.find(node => node.name !== leader)!;
   // It would go on for hours: however slow this machine is, it does not end before somebody has looked.

@@ -58,6 +58,8 @@ final class MixedCluster implements AutoCloseable {
     for (String name : NAMES) {
       process(name).awaitReady();
     }
+    // A founder that is late has no vote at first, and until then the others need each other.
+    awaitEachNode("all nodes vote", node -> !node.role().equals("learner"));
   }
 
   RaftoralClient client() {

@@ -63,6 +63,7 @@ class KillTest {
         ProcessCluster cluster = new ProcessCluster(directory, ledger.url())) {
       cluster.start(NodeProcesses.NAMES);
       String leader = cluster.awaitLeader();
+      cluster.awaitVotes();
       startCounters(cluster, "first", 6);
       awaitStep(ledger, "first-0", 5);
 

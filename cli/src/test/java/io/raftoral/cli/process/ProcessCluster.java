@@ -68,6 +68,17 @@ final class ProcessCluster implements AutoCloseable {
     return leader == null ? awaitLeader() : leader;
   }
 
+  /** Waits until all nodes vote. A founder that is late does not at first, and until then the others need each other. */
+  void awaitVotes() {
+    Awaitility.await("all nodes vote")
+        .atMost(PATIENCE)
+        .until(() -> status().path("nodes").valueStream().allMatch(ProcessCluster::votes));
+  }
+
+  private static boolean votes(JsonNode node) {
+    return node.path("reachable").booleanValue() && !node.path("role").stringValue().equals("learner");
+  }
+
   /** Waits until all nodes have the same state; returns the last status. */
   JsonNode awaitEqualDigests() {
     Awaitility.await("equal digests").atMost(PATIENCE).until(() -> equalDigests(status()));

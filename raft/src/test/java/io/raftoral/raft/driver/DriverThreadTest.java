@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RaftConfig;
+import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.driver.LogStore.GroupLog;
@@ -149,11 +150,16 @@ class DriverThreadTest {
     assertThat(leader.sends.get()).as("a dead node sends nothing").isEqualTo(sentWhenDead);
   }
 
-  private void startAll() {
+  /**
+   * Starts all nodes, and waits until each has its vote. A founder that has not voted for the first leader gets it only when that
+   * leader has taken it in, and the other two can commit thousands of commands before that.
+   */
+  private void startAll() throws InterruptedException {
     for (long id : MEMBERS) {
       nodes.put(id, new Live(id, MEMBERS));
     }
     nodes.values().forEach(node -> node.host.start(node.driver));
+    await(() -> nodes.values().stream().allMatch(Live::hasVote));
   }
 
   private Live awaitLeader() throws InterruptedException {
@@ -244,6 +250,12 @@ class DriverThreadTest {
       this.machine = new CountingMachine();
       RaftConfig raft = RaftConfig.defaults(id).withTicks(30, 3).withLeaderLease(true);
       this.group = driver.open(1, GroupConfig.of(raft, members, new Random(id)), machine);
+    }
+
+    boolean hasVote() {
+      CompletableFuture<Status> status = new CompletableFuture<>();
+      group.status(status::complete);
+      return !status.join().amnesic();
     }
 
     @Override

@@ -242,6 +242,31 @@ class LostDataTest {
     assertThat(cluster.elect().propose("one").index).isPositive();
   }
 
+  /** It cannot tell this from having lost its data, and with them a promise to that leader. */
+  @Test
+  void aFounderThatLostTheFirstElectionHasNoVoteUntilTheWinnerHasTakenItIn() {
+    TestCluster cluster = new TestCluster(3).start();
+    Node rival = cluster.node(3);
+    // It campaigns too, but nobody hears that, nor its question to the winner.
+    cluster.lost = message -> message.from() == 3 && !(message instanceof Message.PreVoteRequest);
+    while (rival.status().term() == 0) {
+      rival.tick();
+      cluster.settle();
+    }
+    Node leader = cluster.elect(1);
+    assertThat(leader.status().term()).isEqualTo(rival.status().term());
+    leader.propose("one");
+    leader.crash();
+    cluster.lost = _ -> false;
+    cluster.ticks(20 * TestCluster.ELECTION);
+    assertThat(cluster.leader()).isNull();
+
+    leader.start();
+    cluster.elect();
+    cluster.ticks(5);
+    isBack(cluster, rival);
+  }
+
   @Test
   void aMajorityWithoutDataFoundsAGroup() {
     TestCluster cluster = new TestCluster(3);
