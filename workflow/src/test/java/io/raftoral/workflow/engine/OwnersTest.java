@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each node acts for a share of the workflows. */
@@ -239,6 +240,132 @@ class OwnersTest {
       three.deliver(2, (int) (behind - three.node(2).delivered));
     }
     assertThat(owners(three, 1).version()).isEqualTo(version);
+  }
+
+  /** The node's thread for applying stands still, or goes on. */
+  private static void hang(TestCluster cluster, int node, boolean hangs) {
+    cluster.node(node).hangs = hangs;
+    cluster.node(node).missesRoles = hangs;
+  }
+
+  private static int successorOf(TestCluster cluster, int leader) {
+    return (int) cluster.node(leader).group.transferredTo();
+  }
+
+  @Test
+  void aLeaderThatAppliesNothingHandsOverAndLosesItsWorkflowsAndGetsAShareAgainLater() {
+    TestCluster three = three();
+    String id = idOf(three, 1, "order-");
+    hang(three, 1, true);
+    var _ = start(three, 1, id, "ll");
+    three.advance(4_500);
+    assertThat(successorOf(three, 1)).as("a disk may stand still for seconds").isZero();
+
+    three.advance(1_500);
+    assertThat(successorOf(three, 1)).isIn(2, 3);
+    three.elect(successorOf(three, 1));
+    three.advance(2_000);
+    assertThat(shares(three, 2)).containsOnlyKeys(2L, 3L);
+    assertThat(three.describe(2, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+
+    hang(three, 1, false);
+    three.advance(2_000);
+    assertThat(shares(three, 1)).hasSize(3);
+    assertThat(nodesThatCalled(three, id)).hasSize(2).doesNotContain("n1");
+  }
+
+  @Test
+  void aLeaderThatIsNotToldOfItsSuccessorGivesUpTakingTheWorkflowsOfOthers() {
+    TestCluster three = three();
+    hang(three, 1, true);
+    three.elect(2);
+    three.advance(2_000);
+    int refused = three.node(1).group.refusedForTerm();
+    three.advance(2_000);
+    assertThat(three.node(1).group.refusedForTerm()).isPositive().isEqualTo(refused);
+  }
+
+  @Test
+  void aNodeThatIsElectedWhileItAppliesNothingHandsOverThoughItDoesNotKnowThatItLeads() {
+    TestCluster three = three();
+    hang(three, 2, true);
+    three.elect(2);
+    three.advance(6_000);
+    assertThat(successorOf(three, 2)).isIn(1, 3);
+  }
+
+  @Test
+  void aLeaderThatHasBegunToHandOverAsksOthersUntilOneHasTakenOverEvenIfItAppliesAgain() {
+    TestCluster three = three();
+    hang(three, 1, true);
+    work(three, 2, "order-", 1);
+    three.advance(6_000);
+    hang(three, 1, false);
+    Set<Integer> asked = new TreeSet<>();
+    for (int second = 0; second < 6; second++) {
+      asked.add(successorOf(three, 1));
+      three.advance(1_000);
+    }
+    assertThat(asked).contains(2, 3);
+
+    three.elect(2);
+    three.elect(1);
+    int last = successorOf(three, 1);
+    for (int second = 0; second < 6; second++) {
+      three.advance(1_000);
+      assertThat(successorOf(three, 1)).as("in its next term").isEqualTo(last);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"hangs, 2", "hangs, 3", "leaves, 2", "leaves, 3", "learns, 2", "learns, 3"})
+  void aLeaderThatAppliesNothingPassesOverANodeThatWouldDoNoBetter(String trouble, int unfit) {
+    int fit = 5 - unfit;
+    TestCluster three = three();
+    hang(three, 1, true);
+    work(three, fit, "before-", 1);
+    switch (trouble) {
+      case "hangs" -> hang(three, unfit, true);
+      case "leaves" -> three.engine(unfit).ownership().permit().leave("disk", true);
+      default -> three.vote(1L, (long) fit);
+    }
+    work(three, fit, "after-", 1);
+    three.advance(6_000);
+    assertThat(successorOf(three, 1)).isEqualTo(fit);
+  }
+
+  @Test
+  void aLeaderThatFallsFurtherAndFurtherBehindStaysAsLongAsItAppliesAnything() {
+    TestCluster three = three();
+    for (int round = 0; round < 6; round++) {
+      three.node(1).hangs = true;
+      work(three, 2, "round-" + round + "-", 3);
+      three.advance(4_000);
+      three.node(1).hangs = false;
+      three.deliver(1, 1);
+    }
+    assertThat(successorOf(three, 1)).isZero();
+  }
+
+  @Test
+  void aLeaderStaysWhereNoNodeAppliesAnything() {
+    TestCluster three = three();
+    String id = idOf(three, 1, "order-");
+    IntStream.rangeClosed(1, 3).forEach(node -> hang(three, node, true));
+    var _ = start(three, 1, id, "l");
+    three.advance(20_000);
+    assertThat(successorOf(three, 1)).isZero();
+  }
+
+  @Test
+  void timeInWhichALeaderHeardNobodyDoesNotCountAgainstIt() {
+    TestCluster three = three();
+    hang(three, 1, true);
+    work(three, 2, "order-", 5);
+    // As if the machine of all three was suspended.
+    three.runtime.pass(60_000);
+    three.advance(1_000);
+    assertThat(successorOf(three, 1)).isZero();
   }
 
   @Test

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine;
 
 import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.RoleName;
+import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -31,6 +33,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +86,9 @@ final class TestCluster {
 
     /** While true it applies nothing, and does all else. */
     boolean hangs;
+
+    /** While true it is not told who leads either, as the thread that applies would. */
+    boolean missesRoles;
 
     /** Whether threads run in the midst of a batch, as real ones may: the store has all of it, and they were told of a part. */
     boolean threadsInterfere;
@@ -245,7 +251,7 @@ final class TestCluster {
   /** Tells a node what it is by now. Committed entries that it has not seen come later. */
   void tellRole(int id) {
     TestNode node = node(id);
-    if (node.engine != null && (node.believesInTerm != term || node.believesToLead != (leader == id))) {
+    if (node.engine != null && !node.missesRoles && (node.believesInTerm != term || node.believesToLead != (leader == id))) {
       node.believesInTerm = term;
       node.believesToLead = leader == id;
       node.engine.roleChanged(new RoleChange(term, leader, leader == id, leader == id ? quietNanos : 0));
@@ -256,6 +262,23 @@ final class TestCluster {
     if (node(id).engine != null) {
       tellRole(id);
     }
+  }
+
+  /** What a node's driver knows, whatever its engine was told. Members that are up hold the whole log. */
+  Status status(int id) {
+    ConfState members =
+        log.reversed().stream()
+            .flatMap(entry -> entry instanceof Committed.Configuration change ? Stream.of(change.confState()) : Stream.empty())
+            .findFirst()
+            .orElseThrow();
+    long last = log.size();
+    List<Status.Peer> peers =
+        nodes.values().stream()
+            .filter(node -> leads(id) && node.engine != null)
+            .map(node -> new Status.Peer(node.id, Status.Replication.REPLICATE, last, last + 1, false, false, 0, true, 0, 0))
+            .toList();
+    RoleName role = leads(id) ? RoleName.LEADER : RoleName.FOLLOWER;
+    return new Status(id, role, term, leader, leader, 0, last, node(id).delivered, 1, last, term, 0, members, 0, peers);
   }
 
   long nodesUp() {

@@ -35,6 +35,7 @@ final class TestGroup implements Group {
   private int questions;
   private long transferredTo;
   private int proposals;
+  private int refusedForTerm;
 
   TestGroup(TestCluster cluster, int node) {
     this.cluster = cluster;
@@ -78,6 +79,11 @@ final class TestGroup implements Group {
     return proposals;
   }
 
+  /** How many commands were meant for a term that is over. */
+  int refusedForTerm() {
+    return refusedForTerm;
+  }
+
   long transferredTo() {
     return transferredTo;
   }
@@ -108,6 +114,7 @@ final class TestGroup implements Group {
       if (cluster.term() == term) {
         send(command, term, listener);
       } else {
+        refusedForTerm++;
         cluster.later(() -> listener.refused(ProposalResult.Reason.NOT_LEADER, 0));
       }
     }
@@ -151,6 +158,6 @@ final class TestGroup implements Group {
 
   @Override
   public void status(Consumer<Status> consumer) {
-    throw new UnsupportedOperationException("status is the node's business");
+    cluster.later(() -> consumer.accept(cluster.status(node)));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralNode;
@@ -14,10 +15,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -163,6 +166,42 @@ class OwnersClusterTest {
 
       await().atMost(TestCluster.PATIENCE).until(() -> closing.stream().allMatch(CompletableFuture::isDone));
       assertThat(closing).allSatisfy(closed -> assertThat(closed).isCompleted());
+    }
+  }
+
+  @Test
+  void theOthersTakeOverTheOrdersOfALeaderThatAppliesNothing() {
+    AtomicReference<String> hanging = new AtomicReference<>("");
+    CompletableFuture<Boolean> mended = new CompletableFuture<>();
+    NodeListener hangs =
+        new NodeListener() {
+          @Override
+          public void checkpointApplied(String node, String workflowId, long position, long term) {
+            if (node.equals(hanging.get())) {
+              mended.join();
+            }
+          }
+        };
+    try (TestCluster cluster = new TestCluster(directory, 3, orders, slow)) {
+      cluster.owners = Owners.EVERY_NODE;
+      cluster.others = (name, builder) -> builder.listener(hangs);
+      cluster.startAll();
+      awaitShares(cluster, 3);
+      String leader = await().until(() -> cluster.node("n1").status().leader(), Objects::nonNull);
+      RaftoralNode other = cluster.node(leader.equals("n1") ? "n2" : "n1");
+      WorkflowHandle<String> open = other.client().start(slow, "open", "");
+      try {
+        hanging.set(leader);
+        go.countDown();
+        await().atMost(TestCluster.PATIENCE).until(() -> other.status().share() > 0.45);
+        for (int i = 0; i < ORDERS; i++) {
+          assertThat(other.client().start(orders, "order-" + i, "").result()).isNotEqualTo(leader);
+        }
+        assertThat(open.result()).isNotNull();
+      } finally {
+        mended.complete(true);
+      }
+      awaitShares(cluster, 3);
     }
   }
 }

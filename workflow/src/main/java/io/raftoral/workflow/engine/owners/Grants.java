@@ -424,7 +424,8 @@ final class Grants {
 
           @Override
           public void refused(Reason reason, long leader) {
-            told(refused);
+            // The apply thread may hang, and not say that the term is over. Then all seem silent, and each look would propose again.
+            told(reason == Reason.NOT_LEADER ? () -> leads(NO_TERM) : refused);
           }
 
           private void told(Runnable what) {

@@ -36,6 +36,7 @@ public final class Ownership {
   private final Permit permit;
   private final Intake intake;
   private final Grants grants;
+  private final ApplyWatch applyWatch;
   private final boolean wanted;
   private final Policy policy;
 
@@ -108,6 +109,7 @@ public final class Ownership {
             runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode());
     intake = new Intake(group, holder -> this.owners.holders().contains(holder));
     grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy);
+    applyWatch = new ApplyWatch(runtime.steady(), times, group);
     this.group = group;
     waiveLease(owners);
   }
@@ -197,7 +199,12 @@ public final class Ownership {
   /** Answers another process. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return switch (request) {
-      case Request.AskPermit question -> grants.ask(question);
+      case Request.AskPermit question -> {
+        if (owners.inForce()) {
+          applyWatch.heard(question, appliedIndex);
+        }
+        yield grants.ask(question);
+      }
       case Request.Bundle bundle -> intake.take(bundle);
     };
   }
@@ -267,6 +274,7 @@ public final class Ownership {
   public void stop() {
     relay.stop();
     permit.stop();
+    applyWatch.stop();
     grants.leads(PASSIVE);
   }
 }

@@ -65,6 +65,16 @@ public record PermitTimes(long electionMs) {
     return 5 * Math.max(electionMs, MS_PER_SECOND);
   }
 
+  /** A leader that hears no question for so long may have been paused. */
+  long gapMs() {
+    return Math.max(electionMs, MS_PER_SECOND);
+  }
+
+  /** How long a transfer of leadership may take before another node is asked. Raft gives it up after one election timeout. */
+  long transferMs() {
+    return 2 * electionMs;
+  }
+
   /** Who has asked within this time counts as present, and may get workflows. */
   long presentMs() {
     return electionMs / 2;
