@@ -11,6 +11,7 @@ import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Verified;
@@ -27,8 +28,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -628,6 +631,217 @@ class EffectLimitsTest extends Scenarios {
       }
       idle(three);
     }
+  }
+
+  private void change(TestCluster three, Request.ChangeQueue.Kind kind) {
+    var _ = three.engine(three.leader()).requests().execute(new Request.ChangeQueue(BANK, kind, "r" + request++));
+    three.settle();
+  }
+
+  private static List<String> waiting(TestCluster three) {
+    return bank(three).waits().stream().map(QueueWait::workflowId).toList();
+  }
+
+  /** So many runs, whose effects wait in a queue that is paused, and which sleep. */
+  private TestCluster sleeping(boolean shared, int runs) {
+    TestCluster three = cluster(shared, 1, effect -> effect);
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    start(three, runs);
+    three.advance(100_000);
+    assertThat(asleep(three)).isEqualTo(runs);
+    return three;
+  }
+
+  @Test
+  void whoeverSleepsKeepsItsTurnAndSleepsOnWhateverHappensToNodes() {
+    for (boolean shared : new boolean[] {false, true}) {
+      for (Trouble trouble : Trouble.values()) {
+        TestCluster three = sleeping(shared, 9);
+        List<QueueWait> before = bank(three).waits();
+        List<String> order = waiting(three);
+        make(trouble, three);
+        for (int look = 0; look < 20; look++) {
+          three.advance(5_000);
+          assertThat(asleep(three)).as("after %s, shared: %s", trouble, shared).isEqualTo(9);
+        }
+        assertThat(bank(three).waits()).isEqualTo(before);
+
+        change(three, Request.ChangeQueue.Kind.RESUME);
+        three.advance(100);
+        answerAll(three, 9);
+
+        assertThat(calls).extracting(EffectContext::workflowId).isEqualTo(order);
+        assertThat(most).isOne();
+        idle(three);
+      }
+    }
+  }
+
+  @Test
+  void noProcessKnowsOfEffectsThatSleep() {
+    TestCluster three = sleeping(false, 3);
+    int before = three.node(1).group.proposals();
+
+    three.advance(600_000);
+
+    assertThat(three.node(1).group.proposals() - before).as("commands that keep a process's places").isZero();
+  }
+
+  @Test
+  void whoeverIsWokenBeforeItsTurnKeepsThat() {
+    TestCluster three = sleeping(false, 3);
+    List<QueueWait> before = bank(three).waits();
+    for (int round = 0; round < 2; round++) {
+      var _ = three.engine(1).requests().execute(new Request.Signal("w1", "s" + round, "hello", json("\"x\""), false));
+      three.advance(100);
+      assertThat(asleep(three)).isEqualTo(2);
+      assertThat(bank(three).waits()).isEqualTo(before);
+      assertThat(three.describe(1, "w1").activities().getFirst().since()).isBeforeOrEqualTo(before.getFirst().since());
+      three.advance(100_000);
+      assertThat(asleep(three)).isEqualTo(3);
+    }
+
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(100);
+    answerAll(three, 3);
+
+    assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w2", "w3");
+    idle(three);
+  }
+
+  @Test
+  void whoeverSleepsHasItsTurnThoughTheQueueDrains() {
+    TestCluster three = sleeping(false, 3);
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    change(three, Request.ChangeQueue.Kind.DRAIN);
+    three.advance(100);
+    answerAll(three, 3);
+
+    assertThat(calls).hasSize(3);
+    idle(three);
+  }
+
+  /** Resumes the queue while the leader's own commands get nowhere: the first run is woken, and cannot claim its place. */
+  private void resumeUnheard(TestCluster three) {
+    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    appendUnheard(three, new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")));
+  }
+
+  private static void appendUnheard(TestCluster three, Command command) {
+    three.append(1, CommandCodec.encode(command), new Unheard());
+    three.settle();
+  }
+
+  private static List<String> holding(TestCluster three) {
+    return bank(three).places().stream().map(QueuePlace::workflowId).toList();
+  }
+
+  @Test
+  void aPlaceWaitsTenSecondsForTheRunThatItHasWoken() {
+    TestCluster three = sleeping(false, 2);
+    resumeUnheard(three);
+    three.advance(9_000);
+    appendUnheard(three, new Command.LosePlaces(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    assertThat(holding(three)).containsExactly("w1");
+    three.advance(2_000);
+    appendUnheard(three, new Command.LosePlaces(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    assertThat(holding(three)).containsExactly("w2");
+
+    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    three.advance(200);
+    answerAll(three, 2);
+
+    assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w2", "w1");
+    assertThat(most).isOne();
+    idle(three);
+  }
+
+  @Test
+  void aPlaceWaitsForTheNextOwnerOfTheRunThatItHasWoken() {
+    TestCluster three = sleeping(false, 2);
+    resumeUnheard(three);
+    three.crash(1);
+    three.elect(2);
+    three.advance(200);
+    answerAll(three, 2);
+
+    assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w2");
+  }
+
+  @Test
+  void aPlaceIsFreeWhoseRunEndsBeforeItHasClaimedIt() {
+    TestCluster three = sleeping(false, 2);
+    resumeUnheard(three);
+    appendUnheard(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
+
+    assertThat(holding(three)).containsExactly("w2");
+  }
+
+  @Test
+  void aTurnIsGivenUpThatOtherCodeHasNoUseFor() {
+    for (boolean paused : new boolean[] {false, true}) {
+      AtomicReference<String> queue = new AtomicReference<>(BANK);
+      TestCluster three = cluster(false, 1, effect -> effect.withLimit(queue.get()));
+      change(three, Request.ChangeQueue.Kind.PAUSE);
+      start(three, 1);
+      three.advance(100_000);
+      queue.set("another");
+      var _ = three.engine(1).requests().execute(new Request.PutQueue("another", QueueLimits.NONE, false, "another"));
+      if (paused) {
+        var _ = three.engine(1).requests().execute(new Request.ChangeQueue("another", Request.ChangeQueue.Kind.PAUSE, "pause"));
+        var _ = three.engine(1).requests().execute(new Request.Signal("w1", "s", "hello", json("\"x\""), false));
+        three.advance(100_000);
+      } else {
+        change(three, Request.ChangeQueue.Kind.RESUME);
+        three.advance(13_000);
+        assertThat(open).hasSize(1);
+      }
+      idle(three);
+    }
+  }
+
+  @Test
+  void aPlaceOfAQueueThatWasDeletedIsNoneOfTheNextOne() {
+    TestCluster three = sleeping(false, 1);
+    resumeUnheard(three);
+    long nowMs = three.runtime.nowMs();
+    appendUnheard(three, new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DELETE, "delete")));
+    appendUnheard(three, new Command.PutQueue(nowMs, new Request.PutQueue(BANK, QueueLimits.atMost(1), false, "again")));
+    appendUnheard(three, new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause")));
+    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    three.advance(200);
+    assertThat(waiting(three)).containsExactly("w1");
+    assertThat(calls).isEmpty();
+
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(200);
+    answerAll(three, 1);
+    idle(three);
+  }
+
+  @Test
+  void eachBranchOfARunThatSleepsKeepsItsTurn() {
+    TestCluster three =
+        announced(
+            false,
+            type(
+                (context, _) -> {
+                  Callable<String> charge = () -> context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                  return context.all(List.of(charge, charge, charge)).getFirst();
+                }));
+    put(three, 1);
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    start(three, 2);
+    three.advance(100_000);
+    assertThat(asleep(three)).isEqualTo(2);
+    make(Trouble.ALL_RESTART, three);
+
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(100);
+    answerAll(three, 6);
+
+    assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w1", "w1", "w2", "w2", "w2");
+    idle(three);
   }
 
   @Test

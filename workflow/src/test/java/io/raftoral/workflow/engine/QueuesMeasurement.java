@@ -27,7 +27,7 @@ import java.util.concurrent.Semaphore;
 
 /**
  * What runs that wait in a queue cost one engine, and how fast they begin and end. Not a test: run {@code main} with the number of runs,
- * and with {@code -Xmx300m}.
+ * and with {@code -Xmx300m}. With {@code effects} after that, the runs begin at once and their side effects wait.
  */
 public final class QueuesMeasurement {
   private static final int STARTS_UNDER_WAY = 2_000;
@@ -43,16 +43,27 @@ public final class QueuesMeasurement {
             return customer;
           });
 
+  private static final WorkflowType<String, String> CHARGE =
+      WorkflowType.of(
+          "charge", 1, String.class, String.class,
+          (context, customer) -> context.sideEffect("charge", String.class, _ -> "").withLimit(QueueEntry.in("q").withKey(customer)).call());
+
+  /** A million runs come sooner than the usual ten seconds let them fall asleep. */
+  private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(200, 60_000);
+
+  private static final int MAX_AWAKE = 10_000;
+
   private QueuesMeasurement() {}
 
   /** Measures with as many runs as the first argument says, of a hundredth as many customers; 100 000 if there is none. */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 100_000 : Integer.parseInt(args[0]);
+    boolean effects = args.length > 1 && args[1].equals("effects");
     Path directory = Files.createTempDirectory("queues");
-    EngineConfig config = EngineConfig.of("m", "n1", 1).withLimits(LIMITS);
+    EngineConfig config = EngineConfig.of("m", "n1", 1).withLimits(LIMITS).withSleep(SOON);
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
-      WorkflowEngine engine = new WorkflowEngine(config, List.of(ORDER), store, runtime, NodeListener.NONE);
+      WorkflowEngine engine = new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
         awaitThat(() -> engine.status().active());
         engine.requests().execute(new Request.Announce(1, "n1", engine.views().types(), "a")).join();
@@ -62,7 +73,8 @@ public final class QueuesMeasurement {
         heap("heap before");
         long began = System.nanoTime();
         long cpu = cpuNanos();
-        start(engine, runs);
+        start(engine, runs, effects);
+        awaitThat(() -> engine.status().asleepRuns() == runs);
         double seconds = (System.nanoTime() - began) / 1e9;
         System.out.printf("%,d runs put in, %,.0f a second, %,d µs of a processor each%n", runs, runs / seconds, (cpuNanos() - cpu) / runs / 1_000);
         heap("heap with all of them waiting");
@@ -91,15 +103,20 @@ public final class QueuesMeasurement {
     return engine.views().queues().getFirst();
   }
 
-  private static void start(WorkflowEngine engine, int runs) throws InterruptedException {
+  private static void start(WorkflowEngine engine, int runs, boolean effects) throws InterruptedException {
     Semaphore room = new Semaphore(STARTS_UNDER_WAY);
     for (int i = 0; i < runs; i++) {
       room.acquire();
+      if (effects && i % STARTS_UNDER_WAY == 0) {
+        awaitThat(() -> engine.status().awakeRuns() < MAX_AWAKE);
+      }
       String customer = "customer-" + i % (runs / 100 + 1);
       byte[] input = ("\"" + customer + "\"").getBytes(StandardCharsets.UTF_8);
-      Request.StartAgain start =
-          new Request.StartAgain(
-              new Request.Start("order", 0, "order-" + i, input), "r", IdReuse.NEVER, "", new byte[0], false, QueueEntry.in("q").withKey(customer));
+      Request.Command start =
+          effects
+              ? new Request.Start("charge", 0, "order-" + i, input)
+              : new Request.StartAgain(
+                  new Request.Start("order", 0, "order-" + i, input), "r", IdReuse.NEVER, "", new byte[0], false, QueueEntry.in("q").withKey(customer));
       var _ =
           engine.requests().execute(start).whenComplete(
               (started, failed) -> {

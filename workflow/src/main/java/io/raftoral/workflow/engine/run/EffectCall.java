@@ -440,14 +440,15 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** Waits for a place of a queue, and runs. */
     private Outcome runInQueue(QueueEntry entry) {
       Places places = context.services().places();
-      if (places.arePassedOn(entry)) {
+      boolean claims = branch.incarnation().host().hasKeptTurns() && !branch.journal().continuesOwn(position);
+      if (!claims && places.arePassedOn(entry)) {
         // Asking the group may go on beside that commit; a place that is there at once would be idle during it.
         branch.journal().outputCommit();
         if (branch.scope().pendingCancel() != null) {
           return cancelledInQueue();
         }
       }
-      Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, branch::wakeUp);
+      Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, claims, branch::wakeUp);
       try {
         branch.effects().awaits(asked);
         handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, true);

@@ -106,7 +106,7 @@ record LiveRun(RunHost host, RunServices services, String node) {
       case Operation.Effect effect -> {
         Places.Asked awaited = branch.effects().awaited();
         if (awaited != null) {
-          yield of(branch, "queue", awaited.queue(), 0, new Operation.Span(awaited.sinceMs(), RunHead.NEVER), effect.failing());
+          yield of(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
         }
         Operation.Span running = branch.effects().span();
         Operation.Span span = running == null ? effect.span() : running;

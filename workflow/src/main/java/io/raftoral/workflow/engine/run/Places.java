@@ -50,7 +50,7 @@ public final class Places implements Lingering.Sender {
   /** How soon a queue is asked again that is not there, full or drains, in milliseconds. */
   static final long AGAIN_MS = 1_000;
 
-  /** How long a place is kept for a run that has just been woken, and whose code has to come to the effect again. */
+  /** How long a place is kept for a run that begins anew, and whose code has to come to the effect again. */
   private static final long RETURN_MS = 5_000;
 
   /** How soon a command is sent again that was lost. */
@@ -82,7 +82,7 @@ public final class Places implements Lingering.Sender {
   /** The same by where in its run the effect is, until its body has returned. */
   private final Map<Seat, Asked> seats = new HashMap<>();
 
-  /** Those whose runs sleep, or are about to begin anew, by number of the run. */
+  /** Those whose runs are about to begin anew, by number of the run. */
   private final Map<Long, List<Asked>> left = new HashMap<>();
 
   /** Numbers of those that are given, and may not be used before this process is heard again. */
@@ -137,7 +137,6 @@ public final class Places implements Lingering.Sender {
     private final String effect;
     private final Seat seat;
     private volatile Runnable wake;
-    private long sinceMs = clock.nowMs();
     private long number;
     private boolean warned;
 
@@ -175,11 +174,6 @@ public final class Places implements Lingering.Sender {
       return entry.queue();
     }
 
-    /** When it was asked for, on the group's clock. */
-    long sinceMs() {
-      return sinceMs;
-    }
-
     /** Whether the body may begin now: the place will be kept for long enough, also if this process dies or is cut off. */
     boolean isCurrent() {
       return isHeard() && isGiven();
@@ -207,7 +201,7 @@ public final class Places implements Lingering.Sender {
 
     /** The thread that waits ends, and not the run: if that comes to the effect again here, it finds its place. */
     void leave() {
-      // A run that sleeps must not stay in memory because of its place.
+      // A thread that has ended must not stay in memory because of its place.
       wake = () -> {};
       boolean returns = returns();
       try (ShortLock _ = lock.hold()) {
@@ -221,13 +215,13 @@ public final class Places implements Lingering.Sender {
       }
     }
 
-    /** Whether this process still acts for the run, which is open. Reads the store. */
+    /** Whether this process still acts for the run, which is open and awake. Reads the store. */
     private boolean returns() {
       if (stopped || ownership.epoch(ownerSlot) == Ownership.PASSIVE) {
         return false;
       }
       RunHead head = reader.headOrNull(run.slot(), run.run());
-      return head != null && !head.status().ended();
+      return head != null && !head.status().ended() && !head.asleep();
     }
 
     private void keepForAWhile() {
@@ -320,10 +314,12 @@ public final class Places implements Lingering.Sender {
   }
 
   /**
-   * Asks for a place for the effect at a position of a run, or finds the one that was asked for before the run slept; {@code wake} is told
-   * when it is there.
+   * Asks for a place for the effect at a position of a run, or finds the one that an earlier thread of the run has asked for.
+   *
+   * @param claims whether the run may have kept a turn for it while it slept: then it asks the group, and takes no lent place
+   * @param wake is told when the place is there
    */
-  Asked ask(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, Runnable wake) {
+  Asked ask(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, boolean claims, Runnable wake) {
     Asked place = new Asked(entry, run, effect, new Seat(run.run(), branch, position), wake);
     long question = LentPlaces.NONE;
     try (ShortLock _ = lock.hold()) {
@@ -334,7 +330,6 @@ public final class Places implements Lingering.Sender {
       }
       if (before != null && !before.refused && before.entry.equals(entry) && asked.replace(before.number, before, place)) {
         place.number = before.number;
-        place.sinceMs = before.sinceMs;
         place.heardFromMs = before.heardFromMs;
         place.given = before.given;
         place.question = before.question;
@@ -343,10 +338,10 @@ public final class Places implements Lingering.Sender {
         if (before != null) {
           before.giveBack();
         }
-        long spare = lent.take(entry, place.run, effect);
+        long spare = claims ? LentPlaces.NONE : lent.take(entry, place.run, effect);
         if (spare != LentPlaces.NONE) {
           place.has(spare);
-        } else if (lent.isFull(entry)) {
+        } else if (!claims && lent.isFull(entry)) {
           place.number = ++numbers;
           asked.put(place.number, place);
           lent.holdBack(entry, place.number);
@@ -637,6 +632,29 @@ public final class Places implements Lingering.Sender {
   }
 
   /**
+   * A run sleeps, and has taken its turns with it. At once: the next entry may wake it.
+   *
+   * @param goesOn whether its replica is still there, and its effects have to claim them
+   */
+  void kept(Applied.TurnsKept kept, boolean goesOn) {
+    if (!kept.holder().equals(self)) {
+      return;
+    }
+    try (ShortLock _ = lock.hold()) {
+      for (long number : kept.numbers()) {
+        Asked place = asked.get(number);
+        if (place != null && goesOn) {
+          askAgain(place);
+        } else if (place != null) {
+          asked.remove(number);
+          seats.remove(place.seat, place);
+          forget(place);
+        }
+      }
+    }
+  }
+
+  /**
    * Acts on what was heard, in order. Runs are woken when all is done: one that took the processor of this thread meanwhile would find the
    * lock held.
    */
@@ -681,7 +699,6 @@ public final class Places implements Lingering.Sender {
       lent.givenTo(place.number, place.run, place.effect);
     }
     if (place.maySleep && left.getOrDefault(place.run.run(), List.of()).contains(place)) {
-      // Its run was woken in this moment.
       place.keepForAWhile();
     }
   }

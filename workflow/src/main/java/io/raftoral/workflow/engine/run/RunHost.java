@@ -68,6 +68,9 @@ final class RunHost {
   /** How often something happened that a thread may wait for, beside its journal. Changed under the lock. */
   private volatile long changes;
 
+  /** Whether effects of the run had kept turns in queues when this replica began. */
+  private volatile boolean keptTurns;
+
   private boolean over;
 
   /** Reported while no node is up that can run the type; null otherwise. */
@@ -85,11 +88,17 @@ final class RunHost {
     this.head = head.main();
     revision = head.revision();
     asks = head.asks();
+    keptTurns = !head.turns().isEmpty();
     firstSignal = asks.pending() == 0 ? asks.signals() + 1 : 1;
     this.code = code;
     this.activeEpoch = activeEpoch;
     this.sleeping = sleeping;
     this.watchdog = watchdog;
+  }
+
+  /** Whether the effects at the end of its journal may have turns in queues already, which they have to claim. */
+  boolean hasKeptTurns() {
+    return keptTurns;
   }
 
   /** Takes the run's lock until that is closed. */
@@ -428,6 +437,7 @@ final class RunHost {
     try (ShortLock _ = lock.hold()) {
       head = newHead.main();
       revision = newHead.revision();
+      keptTurns = !newHead.turns().isEmpty();
       asked(newHead.asks());
       somethingChanged();
       if (current != null && current.hasActed()) {

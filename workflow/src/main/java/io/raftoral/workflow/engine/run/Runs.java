@@ -234,6 +234,7 @@ public final class Runs {
       case Applied.HolderSeen seen -> services.places().hear(seen.holder(), seen);
       case Applied.PlaceGiven given -> services.places().hear(given.holder(), given);
       case Applied.PlacesLost lost -> services.places().hear(lost.holder(), lost);
+      case Applied.TurnsKept kept -> services.places().kept(kept, hosts.containsKey(kept.run()));
       case Applied.LendingChanged changed -> services.places().hear(changed);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());

@@ -122,6 +122,9 @@ public sealed interface Applied {
    */
   record PlacesLost(Holder holder, List<Long> numbers) implements Applied {}
 
+  /** A run that has just {@linkplain Rested fallen asleep} keeps the turns of these questions, which are the process's no more. */
+  record TurnsKept(long run, Holder holder, List<Long> numbers) implements Applied {}
+
   /** An update has its answer. */
   record Answered(RunInfo info, String requestId, Result answer) implements Applied {}
 

@@ -422,11 +422,13 @@ public final class Applier {
         && !writer.waits(run)
         && r.term() == epoch(run)
         && r.revision() == run.revision()
-        && queues.places().sleeps(run.info, r.holder(), r.places())) {
+        && queues.places().sleeps(run, r.holder(), r.places())) {
       writer.rest(run, r.wakeMs(), r.activities());
       // An effect's turn may come at any moment.
       if (r.places().isEmpty()) {
         queues.rests(run.info, r.wakeMs(), r.activities());
+      } else {
+        writer.events.add(new Applied.TurnsKept(r.run(), r.holder(), r.places()));
       }
     }
   }

@@ -24,7 +24,6 @@ final class EffectPlace {
   String effect;
   long ticket;
   boolean given;
-  boolean sleeps;
   long passes;
   long heardFromMs;
 
@@ -54,6 +53,24 @@ final class EffectPlace {
     takenFor = effect;
   }
 
+  /** The same turn or place as another one's. */
+  EffectPlace as(Holder other, long otherNumber, Command.Ref of) {
+    EffectPlace moved = new EffectPlace(other, otherNumber, entry, of, effect, sinceMs);
+    moved.ticket = ticket;
+    moved.given = given;
+    return moved;
+  }
+
+  /** Whether it is a {@linkplain KeptTurns turn that a run has kept}. */
+  boolean isKept() {
+    return holder.equals(KeptTurns.SLEEPERS);
+  }
+
+  /** Whether it was given by a queue that is not there any more, though another one may have its name. */
+  boolean isOfDeletedQueue() {
+    return given && (takenIn == null || takenIn.isDeleted);
+  }
+
   /** An effect has it from now on. */
   void take(LiveQueue queue, Command.Ref by, String name, long nowMs) {
     takenIn = queue;
@@ -65,6 +82,10 @@ final class EffectPlace {
   // ------------------------------------------------------------------------------- as a queue refers to it
 
   byte[] ref() {
+    return ref(holder, number);
+  }
+
+  static byte[] ref(Holder holder, long number) {
     return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
   }
 
@@ -80,7 +101,6 @@ final class EffectPlace {
     EffectPlace place = new EffectPlace(holder, number, QueueCodec.decode(in.getEntry()), Stored.ref(in.getRun()), in.getEffect(), in.getSinceMs());
     place.ticket = in.getTicket();
     place.given = in.getGiven();
-    place.sleeps = in.getSleeps();
     place.passes = in.getPasses();
     place.heardFromMs = in.getHeardFromMs();
     place.isQuestionWritten = true;
@@ -95,7 +115,6 @@ final class EffectPlace {
         .setSinceMs(sinceMs)
         .setTicket(ticket)
         .setGiven(given)
-        .setSleeps(sleeps)
         .setPasses(passes)
         .setHeardFromMs(heardFromMs)
         .build()

@@ -15,7 +15,7 @@ final class EffectPlaces implements StateWriter.Unsettled {
   /** How many stay in memory between batches. */
   static final int MAX_KEPT = 2_048;
 
-  private static final long UNKNOWN = -1;
+  static final long UNKNOWN = -1;
 
   private final StateWriter writer;
   private final QueueState queues;
@@ -28,12 +28,12 @@ final class EffectPlaces implements StateWriter.Unsettled {
   /** The pages have none with a higher number. It spares looking for a question that is new, as nearly all are. */
   private long highestWritten;
 
-  /** {@code isNew} if the store has none. */
-  EffectPlaces(StateWriter writer, QueueState queues, Holder holder, boolean isNew) {
+  /** The store has none with a number above {@code highestWritten}, which may be {@link #UNKNOWN}. */
+  EffectPlaces(StateWriter writer, QueueState queues, Holder holder, long highestWritten) {
     this.writer = writer;
     this.queues = queues;
     this.holder = holder;
-    highestWritten = isNew ? 0 : UNKNOWN;
+    this.highestWritten = highestWritten;
   }
 
   /** Null if there is none with this number. */
@@ -65,7 +65,7 @@ final class EffectPlaces implements StateWriter.Unsettled {
     return place;
   }
 
-  /** Adds one that was {@linkplain #find looked for} in vain. */
+  /** Adds one that was {@linkplain #find looked for} in vain, or has a higher number than is known to be the highest. */
   void add(EffectPlace place) {
     known.put(place.number, place);
     changed(place);

@@ -241,6 +241,11 @@ final class LiveQueue {
     }
   }
 
+  /** Whether any side effect has a place. */
+  boolean hasEffects() {
+    return effects > 0;
+  }
+
   /** Whether any run has a place. */
   boolean hasRuns() {
     return running > effects;

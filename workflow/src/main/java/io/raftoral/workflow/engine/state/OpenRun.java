@@ -49,6 +49,8 @@ final class OpenRun {
   /** What a run waits for that sleeps. */
   private List<RunActivity> activities = List.of();
 
+  private List<Long> turns = List.of();
+
   /** Whether the head that the store has, or will have, is not what steps have begun with. */
   private boolean headChanged;
 
@@ -97,6 +99,7 @@ final class OpenRun {
     indexedMs = wakeMs;
     asks = head.asks();
     activities = head.activities();
+    turns = head.turns();
     mayHaveChildren = checkpoints > 0;
   }
 
@@ -173,6 +176,16 @@ final class OpenRun {
     activities = List.of();
   }
 
+  /** The numbers of its {@link KeptTurns}. */
+  List<Long> turns() {
+    return turns;
+  }
+
+  /** Has others, by a command that changes its head anyway. */
+  void turns(List<Long> changed) {
+    turns = changed;
+  }
+
   /** About how much memory it took when {@link #growth} was asked for last. */
   long bytes() {
     return bytes;
@@ -240,7 +253,7 @@ final class OpenRun {
   }
 
   RunHead head() {
-    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release);
+    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, turns);
   }
 
   /** Orders places by the positions of the main branch at which, or below which, they are. */

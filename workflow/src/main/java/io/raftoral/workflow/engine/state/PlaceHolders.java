@@ -23,6 +23,7 @@ final class PlaceHolders {
     final Holder holder;
     final EffectPlaces places;
     private long asked;
+    private long numbers;
     private long seenMs;
     private long keptMs = LiveQueue.NEVER;
     private long doubtedMs = LiveQueue.NEVER;
@@ -63,7 +64,8 @@ final class PlaceHolders {
         writer.keys.placeHolders(),
         (key, value) -> {
           WorkflowProto.PlaceHolder stored = Stored.parse(WorkflowProto.PlaceHolder.parser(), value);
-          Held held = add(KeyLayout.holder(key), false);
+          Held held = add(KeyLayout.holder(key), stored.getNumbers() > 0 ? stored.getNumbers() : EffectPlaces.UNKNOWN);
+          held.numbers = stored.getNumbers();
           held.asked = stored.getAsked();
           held.seenMs = stored.getSeenMs();
           held.keptMs = stored.getKeptMs();
@@ -78,11 +80,11 @@ final class PlaceHolders {
 
   /** One that had none, and is about to {@linkplain #asked ask}. */
   Held add(Holder holder) {
-    return add(holder, true);
+    return add(holder, 0);
   }
 
-  private Held add(Holder holder, boolean isNew) {
-    Held held = new Held(holder, new EffectPlaces(writer, queues, holder, isNew));
+  private Held add(Holder holder, long highestWritten) {
+    Held held = new Held(holder, new EffectPlaces(writer, queues, holder, highestWritten));
     all.put(holder, held);
     return held;
   }
@@ -94,6 +96,17 @@ final class PlaceHolders {
    */
   void asked(Held held, long keptMs) {
     set(held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs), LiveQueue.NEVER);
+  }
+
+  /** The runs that sleep have {@linkplain KeptTurns one more turn}. Returns its number. */
+  long numbered(Held sleepers) {
+    set(sleepers, sleepers.asked + 1, sleepers.seenMs, sleepers.keptMs, sleepers.doubtedMs);
+    return ++sleepers.numbers;
+  }
+
+  /** Some of their places still wait to be claimed, and are to be looked at again; or none does. */
+  void looked(Held sleepers, boolean unclaimed) {
+    set(sleepers, sleepers.asked, sleepers.seenMs, sleepers.keptMs, unclaimed ? writer.clockMs() : LiveQueue.NEVER);
   }
 
   /** A process that has places is there, and has so many fewer. Returns whether it has any left. */
@@ -147,7 +160,8 @@ final class PlaceHolders {
       if (held.asked == 0) {
         writer.delete(key);
       } else {
-        WorkflowProto.PlaceHolder.Builder out = WorkflowProto.PlaceHolder.newBuilder().setAsked(held.asked).setSeenMs(held.seenMs).setKeptMs(held.keptMs);
+        WorkflowProto.PlaceHolder.Builder out =
+            WorkflowProto.PlaceHolder.newBuilder().setAsked(held.asked).setNumbers(held.numbers).setSeenMs(held.seenMs).setKeptMs(held.keptMs);
         writer.put(key, (held.doubtedMs == LiveQueue.NEVER ? out : out.setDoubtedMs(held.doubtedMs)).build().toByteArray());
       }
     }

@@ -16,21 +16,28 @@ import org.jspecify.annotations.Nullable;
  * <p>A dead process still stands in line, and would get one place after the other, each to be kept for a minute. So a place that comes
  * more than {@value #PROMPT_MS} ms after a process was heard may not be used before it is heard again, which one that lives sees to at
  * once. If it is not, nothing has begun in such places: they are free after two seconds, and the process loses its turns.
+ *
+ * <p>An effect whose run sleeps belongs to no process: see {@link KeptTurns}.
  */
 final class PlaceState {
   /** A busy process is heard more often, and needs no further command. Part of the state machine. */
   static final long PROMPT_MS = 100;
 
+  /** In place of how many wait behind an effect: its place is not to be passed on. */
+  private static final long NOT_LENT = -1;
+
   private final StateWriter writer;
   private final QueueState queues;
   private final QueueLines lines;
   private final PlaceHolders holders;
+  private final KeptTurns kept;
 
   PlaceState(StateWriter writer, QueueState queues, QueueLines lines) {
     this.writer = writer;
     this.queues = queues;
     this.lines = lines;
     holders = new PlaceHolders(writer, queues);
+    kept = new KeptTurns(writer, queues, lines, holders);
   }
 
   /**
@@ -63,7 +70,24 @@ final class PlaceState {
   }
 
   void lose(Command.LosePlaces l) {
-    l.holders().forEach(this::lose);
+    for (Holder holder : l.holders()) {
+      if (holder.equals(KeptTurns.SLEEPERS)) {
+        loseUnclaimed();
+      } else {
+        lose(holder);
+      }
+    }
+  }
+
+  /** Takes places back for which runs were woken long ago. */
+  private void loseUnclaimed() {
+    List<KeptTurns.Unclaimed> all = kept.unclaimed();
+    List<KeptTurns.Unclaimed> overdue = all.stream().filter(KeptTurns.Unclaimed::isOverdue).toList();
+    overdue.forEach(place -> giveUp(place.number()));
+    Held sleepers = holders.find(KeptTurns.SLEEPERS);
+    if (sleepers != null && overdue.size() < QueueState.MAX_AT_ONCE) {
+      holders.looked(sleepers, overdue.size() < all.size());
+    }
   }
 
   /** A process has said nothing for long, unless it has since. One command takes a part of what it has, as it holds up all others. */
@@ -115,12 +139,20 @@ final class PlaceState {
     }
     QueueEntry entry = a.entry();
     LiveQueue queue = queues.find(entry.queue());
-    if (queue == null || queues.refusalOf(queue, entry) != null) {
+    EffectPlace turn = kept.find(a);
+    if (queue == null || turn == null && queues.refusalOf(queue, entry) != null) {
       writer.events.add(Applied.PlaceGiven.refused(a.holder(), a.number()));
       return;
     }
     Held held = known != null ? known : holders.add(a.holder());
     holders.asked(held, silenceMs(queue));
+    if (turn != null) {
+      EffectPlace claimed = kept.claim(turn, held, a.number());
+      if (claimed.given) {
+        give(queue, claimed, NOT_LENT);
+      }
+      return;
+    }
     EffectPlace place = new EffectPlace(held.holder, a.number(), entry, a.run(), a.effect(), writer.clockMs());
     held.places.add(place);
     if (lines.beginsAtOnce(queue, entry.key())) {
@@ -133,34 +165,32 @@ final class PlaceState {
     queues.touch(queue);
   }
 
-  /** A run is to sleep until its effects have these places. Returns whether all of them are still to come. */
-  boolean sleeps(RunInfo run, Holder holder, List<Long> numbers) {
+  /** A run is to sleep until its effects have these places. Returns whether all of them are still to come: then it keeps their turns. */
+  boolean sleeps(OpenRun run, Holder holder, List<Long> numbers) {
     Held held = holders.find(holder);
-    if (held == null) {
-      return numbers.isEmpty();
-    }
     List<EffectPlace> waiting = new ArrayList<>();
     for (long number : numbers) {
-      EffectPlace place = held.places.find(number);
+      EffectPlace place = held == null ? null : held.places.find(number);
       if (place == null || place.given) {
         return false;
       }
       waiting.add(place);
     }
-    for (EffectPlace place : waiting) {
-      // Another run may have asked the question, and left it to this one.
-      place.run = new Command.Ref(run.run(), run.slot());
-      place.sleeps = true;
-      held.places.changed(place);
+    // Its code has come to all that it waits for, and has claimed what it needs.
+    List<Long> unused = run.turns();
+    run.turns(List.of());
+    unused.forEach(this::giveUp);
+    if (held != null && !waiting.isEmpty()) {
+      kept.keep(run, held, waiting);
     }
     return true;
   }
 
-  /** An effect has its place, or has to ask again: that is for its run to do. */
-  private void wake(EffectPlace place) {
-    OpenRun run = place.sleeps ? writer.open(place.run.slot(), place.run.run()) : null;
-    if (run != null && run.asleep()) {
-      writer.touch(run);
+  /** A turn that a run has kept is over, or its place is free. */
+  void giveUp(long number) {
+    Held sleepers = holders.find(KeptTurns.SLEEPERS);
+    if (sleepers != null && release(sleepers, number)) {
+      holders.fewer(sleepers, 1);
     }
   }
 
@@ -174,7 +204,9 @@ final class PlaceState {
     if (held == null || place == null) {
       throw new IllegalStateException("place " + number + " of " + holder + " waits in queue " + queue.name + " and was not asked for");
     }
-    wake(place);
+    if (place.isKept()) {
+      kept.called(place);
+    }
     held.places.changed(place);
     give(queue, place, next.behind());
     if (held.seenMs() < place.heardFromMs) {
@@ -200,8 +232,7 @@ final class PlaceState {
       return;
     }
     LiveQueue queue = place.takenIn;
-    // News that comes late must not have another run woken than the one that sleeps.
-    if (!place.given && !place.sleeps) {
+    if (!place.given) {
       place.run = p.run();
       place.effect = p.effect();
       held.places.changed(place);
@@ -245,6 +276,9 @@ final class PlaceState {
       return false;
     }
     held.places.remove(place);
+    if (place.isKept()) {
+      kept.forget(place);
+    }
     LiveQueue queue = place.given ? place.takenIn : queues.find(place.entry.queue());
     if (queue == null || queue.isDeleted) {
       return true;
@@ -252,7 +286,6 @@ final class PlaceState {
     if (place.given) {
       lines.freeOfEffect(queue, place.entry.key());
     } else {
-      wake(place);
       lines.remove(queue, place.entry.key(), place.entry.priority(), place.ticket);
       queue.waitingEffects--;
     }

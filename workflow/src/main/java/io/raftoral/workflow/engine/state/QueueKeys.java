@@ -115,6 +115,11 @@ final class QueueKeys {
     return new Range(place(new byte[3 * Long.BYTES]), part(DUPLICATE, 0).array());
   }
 
+  /** Those that wait to be {@linkplain KeptTurns claimed}. */
+  Range placesOfSleepers() {
+    return new Range(place(EffectPlace.ref(KeptTurns.SLEEPERS, 0)), place(EffectPlace.ref(KeptTurns.SLEEPERS, -1)));
+  }
+
   /** Those of runs, and then those of side effects. */
   Range places() {
     return new Range(place(0), part(DUPLICATE, 0).array());

@@ -85,6 +85,16 @@ final class QueueLines {
     writer.putNew(key, value);
   }
 
+  /** A side effect that waits is known by another reference from now on. */
+  void refer(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
+    if (!queue.youngTickets.replace(ticket, ref)) {
+      writer.put(queue.keys.ticket(ticket), ref);
+    }
+    if (Objects.requireNonNull(keys.get(queue, entry.key()).line(entry.priority())).hasRecord(ticket)) {
+      writer.put(queue.keys.line(entry.key(), entry.priority(), ticket), ref);
+    }
+  }
+
   /** Somebody does not wait any more, and gets no place. */
   void remove(LiveQueue queue, String keyName, int priority, long ticket) {
     LiveKey key = keys.get(queue, keyName);

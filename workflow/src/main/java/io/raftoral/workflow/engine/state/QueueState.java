@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
@@ -70,6 +71,11 @@ final class QueueState {
   /** A queue, null if there is none of this name. */
   @Nullable LiveQueue find(String name) {
     return queues.get(name);
+  }
+
+  /** In the order of their names. */
+  Collection<LiveQueue> all() {
+    return queues.values();
   }
 
   /** How many runs wait in all queues. */
@@ -296,6 +302,9 @@ final class QueueState {
     List<StateWriter.EndOfQueued> ended = writer.takeEndedOfQueues();
     if (!ended.isEmpty()) {
       ended.forEach(this::leave);
+    }
+    while (!writer.turnsOfEnded.isEmpty()) {
+      places.giveUp(writer.turnsOfEnded.removeFirst());
     }
   }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param asks what it was asked for
  * @param activities what its branches wait for while it sleeps, some of them if there are many; none in the first format
  * @param release of the service whose code has ended it; empty while it runs, if none has, and in older formats than the third
+ * @param turns that its side effects have {@linkplain KeptTurns kept} in queues since it fell asleep, by number
  */
 public record RunHead(
     RunStatus status,
@@ -27,7 +28,8 @@ public record RunHead(
     long wakeMs,
     Asks asks,
     List<RunActivity> activities,
-    String release) {
+    String release,
+    List<Long> turns) {
   /** Of a run that has a thread wherever there is one. */
   public static final long AWAKE = -1;
 
@@ -35,7 +37,7 @@ public record RunHead(
   public static final long NEVER = Long.MAX_VALUE;
 
   /** Of a run that was just started. */
-  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Asks.NONE, List.of(), "");
+  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Asks.NONE, List.of(), "", List.of());
 
   /**
    * What a run was asked for.

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state;
 
-import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
@@ -10,8 +9,10 @@ import io.raftoral.workflow.engine.state.WrittenKeys.Written;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,6 +74,9 @@ final class StateWriter extends StateReader {
 
   /** Runs that the present command has ended, and that were started into queues. */
   private List<EndOfQueued> endedOfQueues = new ArrayList<>();
+
+  /** The {@link KeptTurns} of runs that the present command has ended. */
+  final Deque<Long> turnsOfEnded = new ArrayDeque<>();
 
   /**
    * A run has ended that was started into a queue.
@@ -478,6 +482,8 @@ final class StateWriter extends StateReader {
       run.wake();
       meta = meta.more(0, 0, -1);
     }
+    turnsOfEnded.addAll(run.turns());
+    run.turns(List.of());
     put(keys.head(info.slot(), info.run()), Stored.head(run.end(status, clockMs(), release)));
     uncache(run);
     meta = meta.more(-1, 1, 0);

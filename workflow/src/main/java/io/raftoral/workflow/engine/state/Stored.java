@@ -241,6 +241,7 @@ final class Stored {
             .setCheckpoints(head.checkpoints())
             .setMain(encode(BranchPath.MAIN, head.main()))
             .setRevision(head.revision())
+            .addAllTurns(head.turns())
             .addAllActivities(head.activities().stream().map(WireCodec::encode).toList());
     if (asks.cancelReason() != null) {
       builder.setCancelReason(asks.cancelReason());
@@ -267,7 +268,8 @@ final class Stored {
             head.getCancelHeard(),
             head.getTimedOut()),
         head.getActivitiesList().stream().map(WireCodec::decode).toList(),
-        head.getRelease());
+        head.getRelease(),
+        List.copyOf(head.getTurnsList()));
   }
 
   /**
@@ -288,7 +290,8 @@ final class Stored {
             head.wakeMs(),
             head.asks(),
             head.activities(),
-            head.release());
+            head.release(),
+            head.turns());
   }
 
   static byte[] branchHead(BranchPath branch, BranchHead head) {

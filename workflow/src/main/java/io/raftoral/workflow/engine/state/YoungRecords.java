@@ -38,6 +38,15 @@ final class YoungRecords<V> implements StateWriter.Unsettled {
     young.add(record);
   }
 
+  /** Puts another in the place of one. Returns false if that is on its page. */
+  boolean replace(long number, V record) {
+    if (take(number) == null) {
+      return false;
+    }
+    young.set((int) (number - first), record);
+    return true;
+  }
+
   /** Removes one, and returns it; null if it is on its page. */
   @Nullable V take(long number) {
     return number >= first && number - first < young.size() ? young.set((int) (number - first), null) : null;

@@ -72,7 +72,7 @@ class StepsTest {
     apply(checkpoint(3, effect()));
 
     BranchHead main = new BranchHead(4, AUTHOR, null, BranchHead.NO_TIMER);
-    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Asks.NONE, List.of(), "");
+    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Asks.NONE, List.of(), "", List.of());
     assertThat(store.get(keys.head(RUN.slot(), RUN.run()))).isEqualTo(stored);
     assertThat(reader.head(RUN)).isEqualTo(expected);
     assertThat(reader.awake()).containsEntry(RUN, expected);
