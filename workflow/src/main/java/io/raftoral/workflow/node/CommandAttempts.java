@@ -10,6 +10,8 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>One hop: a node that was sent a forwarded command and is not the one to carry it out refuses it, and the first node tries again.
  */
 final class CommandAttempts {
+  /** How often it is looked whether a node that has not answered yet still acts for the workflow. */
+  private static final long LOOK_MS = 250;
+
   private final Request.Command request;
 
   /** The same as it came, for another node. */
@@ -122,13 +127,48 @@ final class CommandAttempts {
     boolean before = maybeExecuted;
     maybeExecuted = true;
     String name = members.nameOf(destination) + " at " + members.addressOf(destination);
+    CompletableFuture<Answer> asked = members.ask(destination, sent, deadline.leftMs());
+    // Whoever sets it says what comes next: the node's answer, or a look that has found another one in its place.
+    AtomicBoolean over = new AtomicBoolean();
     Futures.whenDone(
-        members.ask(destination, sent, deadline.leftMs()),
+        asked,
         reply -> {
-          maybeExecuted = before || isUnknown(reply);
-          finishOrRepeat(reply);
+          if (over.compareAndSet(false, true)) {
+            maybeExecuted = before || isUnknown(reply);
+            finishOrRepeat(reply);
+          }
         },
-        failure -> failed(name, failure, before));
+        failure -> {
+          if (over.compareAndSet(false, true)) {
+            failed(name, failure, before);
+          }
+        });
+    if (request.isForOwner()) {
+      lookLater(destination, name, asked, over);
+    }
+  }
+
+  /** A node whose applying hangs is there, and never answers. Others get its workflows long before the request's time is over. */
+  private void lookLater(long destination, String name, CompletableFuture<Answer> asked, AtomicBoolean over) {
+    Supplier<@Nullable Answer> look =
+        () -> {
+          long present = replica.destination(request);
+          if (present == destination || present == Message.NOBODY) {
+            lookLater(destination, name, asked, over);
+          } else if (over.compareAndSet(false, true)) {
+            problem = name + " has not answered, and does not act for the workflow any more";
+            attempt();
+          }
+          return null;
+        };
+    threads.later(
+        LOOK_MS,
+        asked,
+        () -> {
+          if (!threads.tryWork(answer, look)) {
+            lookLater(destination, name, asked, over);
+          }
+        });
   }
 
   private void failed(String leader, Throwable failure, boolean before) {

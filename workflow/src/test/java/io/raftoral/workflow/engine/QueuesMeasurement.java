@@ -60,7 +60,7 @@ public final class QueuesMeasurement {
     int runs = args.length == 0 ? 100_000 : Integer.parseInt(args[0]);
     boolean effects = args.length > 1 && args[1].equals("effects");
     Path directory = Files.createTempDirectory("queues");
-    EngineConfig config = EngineConfig.of("m", "n1", 1).withLimits(LIMITS).withSleep(SOON);
+    EngineConfig config = EngineConfig.of("m", "n1", 1).withLimits(effects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS).withSleep(SOON);
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
       WorkflowEngine engine = new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);

@@ -71,6 +71,55 @@ class RequestServerTest extends NodeOfThree {
   }
 
   @Test
+  void aStartDoesNotWaitForANodeThatHasLostItsWorkflow() throws Exception {
+    replica.looksUp = true;
+    replica.role = FOLLOWS_N2;
+    others.add(
+        () -> {
+          replica.role = LEADS;
+          return new CompletableFuture<>();
+        });
+    assertThat(ask(START, LONG)).isEqualTo(new Answer.Started(1));
+    assertThat(replica.lookups).allMatch(thread -> thread.contains("-requests-"));
+  }
+
+  @Test
+  void aStartThatWasSentElsewhereIsNotRefusedByTheFirstNodesLateWord() throws Exception {
+    CompletableFuture<byte[]> first = new CompletableFuture<>();
+    replica.role = FOLLOWS_N2;
+    others.add(
+        () -> {
+          replica.role = LEADS;
+          return first;
+        });
+    CompletableFuture<Answer> second = new CompletableFuture<>();
+    replica.onStart = () -> second;
+    CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
+    await().until(() -> replica.starts.get() == 1);
+
+    first.complete(refusal(Refusal.OVERLOADED).join());
+    assertThat(answer).isNotDone();
+    second.complete(new Answer.Started(1));
+
+    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
+    assertThat(replica.starts).hasValue(1);
+  }
+
+  @Test
+  void aStartIsSentOnceToANodeThatTakesItsTime() throws Exception {
+    CompletableFuture<byte[]> slow = new CompletableFuture<>();
+    replica.role = FOLLOWS_N2;
+    others.add(() -> slow);
+    CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
+    await().until(() -> replica.lookups.size() > 2);
+
+    slow.complete(bytes(new Answer.Started(5)).join());
+
+    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(5));
+    assertThat(forwarded).hasSize(1);
+  }
+
+  @Test
   void aStartWaitsForALeader() throws Exception {
     replica.role = NO_LEADER;
     CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
