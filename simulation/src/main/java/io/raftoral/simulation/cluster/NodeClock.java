@@ -4,7 +4,7 @@ import io.raftoral.simulation.world.World;
 
 /** A node's clocks: one that runs steadily, if not at the true speed, and one that tells the time of day and may jump. */
 final class NodeClock {
-  private static final long EPOCH_MS = 1_767_225_600_000L;
+  static final long EPOCH_MS = 1_767_225_600_000L;
 
   private final World world;
   private double rate = 1;

@@ -102,8 +102,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.workflows =
         given == null && plan.workload().workflows() > 0
             ? new RandomWorkflows(
-                world, this, marks, leasesHold, plan.workload().retentionMs(), threads, plan.profile() == Profile.OWNERS,
-                plan.workload().owners())
+                world, this, marks, leasesHold, plan.workload().retentionMs(), threads, plan.profile(), plan.workload().owners())
             : null;
     this.engines = given == null ? workflows : given;
   }
@@ -184,6 +183,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   @Override
   public int leaderOf(long term) {
     return checks.leaderOf(GROUP, term);
+  }
+
+  @Override
+  public long nowMs() {
+    return NodeClock.EPOCH_MS + world.nowNanos() / 1_000_000;
   }
 
   @Override

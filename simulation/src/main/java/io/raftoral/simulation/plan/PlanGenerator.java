@@ -2,6 +2,7 @@ package io.raftoral.simulation.plan;
 
 import io.raftoral.simulation.plan.Fault.Target;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.world.SimRandom;
@@ -36,6 +37,9 @@ public final class PlanGenerator {
 
   /** How long it takes until all nodes have said that they know owners, and each has its share. */
   private static final long OWNERS_MS = 1_000;
+
+  /** For how long a node says nothing at most whose side effects stand in line: a late place is kept for two seconds. */
+  private static final long SILENT_MS = 4_500;
 
   private static final long MAX_OWNERS_JITTER_MICROS = 1_000;
 
@@ -76,6 +80,9 @@ public final class PlanGenerator {
     if (profile == Profile.OWNERS) {
       return owners(seed, nodes);
     }
+    if (profile == Profile.QUEUES) {
+      return queues(seed, nodes);
+    }
     return seed % LARGE_EVERY == 0 ? large(seed, profile, nodes) : small(seed, profile, nodes);
   }
 
@@ -91,7 +98,7 @@ public final class PlanGenerator {
           case WORKFLOW -> (int) random.between(2, 8);
           case UPGRADE -> (int) random.between(6, 12);
           case SWARM -> random.chance(0.4) ? (int) random.between(1, 6) : 0;
-          case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS -> 0;
+          case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
     long retentionMs = workflows > 0 && random.chance(0.3) ? random.pick(500L, 1_000L, 3_000L) : 0;
@@ -126,13 +133,7 @@ public final class PlanGenerator {
   private static SimPlan owners(long seed, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.owners");
     int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 4, 5);
-    Knobs drawn = quick(knobs(random, Set.of(), true));
-    Knobs knobs =
-        new Knobs(
-            drawn.tickMs(), drawn.electionTicks(), drawn.heartbeatTicks(), drawn.preVote(), true, true, false, drawn.latencyMicros(),
-            Math.min(drawn.jitterMicros(), MAX_OWNERS_JITTER_MICROS), 0, true, drawn.writeMicros(),
-            Math.min(drawn.syncMicros(), MAX_OWNERS_JITTER_MICROS), drawn.snapshotEntries(), drawn.maxInFlightMessages(),
-            drawn.maxBytesPerMessage(), drawn.applyMicros(), 1);
+    Knobs knobs = goodNetwork(random);
     Workload workload = workload(random).withWorkflows((int) random.between(2, 3L * voters)).withQuestions(1);
     List<Fault> faults = new ArrayList<>();
     long endMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs();
@@ -142,6 +143,45 @@ public final class PlanGenerator {
           faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(endMs) + 2 * knobs.electionTimeoutMs();
     }
     return new SimPlan(SimPlan.FORMAT, seed, Profile.OWNERS, voters, 0, knobs, workload, faults, endMs, HEAL_MS);
+  }
+
+  /**
+   * Few nodes on a good network whose queues are busy; then one of them says nothing for longer than a late place is kept. No node stands
+   * still and no clock is wrong, so the checks can ask that places are free on time.
+   */
+  private static SimPlan queues(long seed, int nodes) {
+    SimRandom random = SimRandom.named(seed, "plan.queues");
+    int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 4);
+    Knobs knobs = goodNetwork(random);
+    Workload workload =
+        workload(random)
+            .withWorkflows(1)
+            .withQueued((int) random.between(6, 10))
+            .withOwners(random.chance(0.9) ? OwnerPolicy.EVERY_NODE : OwnerPolicy.LEADER)
+            .withQuestions(1);
+    long atMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs() + random.between(0, 1_000);
+    Target target = Target.node(random.nextInt(voters) + 1);
+    long silentMs = random.between(SILENT_MS / 2, SILENT_MS);
+    Fault fault =
+        switch (random.nextInt(5)) {
+          case 0 -> new Fault.Crash(atMs, target, silentMs, random.chance(0.5));
+          // Its next process does not answer for the one before.
+          case 1 -> new Fault.Crash(atMs, target, random.between(1, knobs.electionTimeoutMs()), random.chance(0.5));
+          case 2 -> new Fault.Partition(atMs, silentMs, Fault.Cut.ISOLATE, target, 0);
+          // It hears of its late places, and must not use them.
+          default -> new Fault.Partition(atMs, silentMs, Fault.Cut.MUTE, target, 0);
+        };
+    return new SimPlan(SimPlan.FORMAT, seed, Profile.QUEUES, voters, 0, knobs, workload, List.of(fault), atMs + SILENT_MS, HEAL_MS);
+  }
+
+  /** With leases, without loss, and with little jitter. */
+  private static Knobs goodNetwork(SimRandom random) {
+    Knobs drawn = quick(knobs(random, Set.of(), true));
+    return new Knobs(
+        drawn.tickMs(), drawn.electionTicks(), drawn.heartbeatTicks(), drawn.preVote(), true, true, false, drawn.latencyMicros(),
+        Math.min(drawn.jitterMicros(), MAX_OWNERS_JITTER_MICROS), 0, true, drawn.writeMicros(),
+        Math.min(drawn.syncMicros(), MAX_OWNERS_JITTER_MICROS), drawn.snapshotEntries(), drawn.maxInFlightMessages(),
+        drawn.maxBytesPerMessage(), drawn.applyMicros(), 1);
   }
 
   private static SimPlan large(long seed, Profile profile, int nodes) {
@@ -198,7 +238,7 @@ public final class PlanGenerator {
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SUSPEND, Kind.CRASH_AT_DISK, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
-      case OWNERS -> throw new IllegalArgumentException("these plans have scenarios alone");
+      case OWNERS, QUEUES -> throw new IllegalArgumentException("these plans have scenarios alone");
     }
     return kinds;
   }
@@ -208,7 +248,7 @@ public final class PlanGenerator {
     return switch (profile) {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
       case SWARM -> random.chance(0.4) ? (int) random.between(2, 20) : 0;
-      case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS -> 0;
+      case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
     };
   }
 

@@ -281,7 +281,9 @@ public record SimPlan(
     /** Rolling restarts with other configuration. */
     UPGRADE,
     /** Workflows that all have owners and are busy with side effects, and one thing that their rules are there for. */
-    OWNERS;
+    OWNERS,
+    /** Queues that are always busy, and a node that dies or is cut off while its side effects stand in line. */
+    QUEUES;
 
     /** Reads a profile's name in lower case. */
     public static Profile parse(String text) {

@@ -5,17 +5,16 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Verified;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The outside world: it sees every effect begin and end, remembers all of them, and knows what must be true of them.
@@ -74,9 +73,6 @@ final class EffectLedger {
     }
   }
 
-  /** For how long the world goes on with something whose caller has hung up. */
-  private static final long HUNG_UP_NANOS = 5_000_000_000L;
-
   private final World world;
   private final WorkflowCluster cluster;
   private final JournalChecks journals;
@@ -115,11 +111,8 @@ final class EffectLedger {
   /** The newest run of workflows that a client knows to be terminated. */
   private final Map<String, Long> terminated = new HashMap<>();
 
-  /** How many effects of workflows from the queue may run at a time. */
-  private int places = Integer.MAX_VALUE;
-
-  /** Those of them whose callers have hung up, and until when the world goes on with them. */
-  private final Map<Call, Long> hungUp = new LinkedHashMap<>();
+  /** What the effects of workflows from the queue call. */
+  private final ServiceLoad service;
 
   private long newestValue;
   private long calls;
@@ -137,6 +130,7 @@ final class EffectLedger {
     this.cluster = cluster;
     this.journals = journals;
     this.leasesHold = leasesHold;
+    this.service = new ServiceLoad(cluster::violated);
   }
 
   /** A value that was never seen before. */
@@ -149,23 +143,14 @@ final class EffectLedger {
     return leasesHold;
   }
 
-  /** From now on so many effects of workflows from the queue may run at a time. */
-  void places(int most) {
-    places = most;
+  /** From now on these limits hold for the effects of workflows from the queue. */
+  void limits(QueueLimits limits) {
+    service.limits(limits);
   }
 
-  /** A place is taken until the body has returned, whichever node runs the workflow by then. */
-  private void checkPlaces(Call call) {
-    hungUp.values().removeIf(untilNanos -> untilNanos <= world.nowNanos());
-    List<Call> beside =
-        Stream.concat(running.stream(), hungUp.keySet().stream()).filter(each -> QueueClient.isQueued(each.context().workflowId())).toList();
-    if (beside.size() > places && leasesHold) {
-      cluster.violated(Invariant.QUEUES, call.node(), places + " effects at a time", "" + beside);
-    }
-    List<String> keys = beside.stream().map(Call::context).filter(each -> QueueClient.hasKeys(each.workflowId())).map(EffectContext::effect).toList();
-    if (keys.stream().distinct().count() < keys.size() && places != Integer.MAX_VALUE && leasesHold) {
-      cluster.violated(Invariant.QUEUES, call.node(), "one effect of a key at a time", "" + beside);
-    }
+  /** How many of them run on a node. */
+  long limitedOn(int node) {
+    return running.stream().filter(call -> call.node() == node && QueuedWork.isQueued(call.context().workflowId())).count();
   }
 
   /** How many effects have begun. */
@@ -239,8 +224,8 @@ final class EffectLedger {
     }
     newestTokens.merge(owner == 0 ? "" : effect.workflowId(), effect.fencingToken(), Math::max);
     running.add(call);
-    if (QueueClient.isQueued(effect.workflowId())) {
-      checkPlaces(call);
+    if (leasesHold && QueuedWork.isQueued(effect.workflowId())) {
+      service.begins(call);
     }
     seen(effect.workflowId()).calls().add(call);
     return call;
@@ -330,6 +315,7 @@ final class EffectLedger {
   /** An effect's execution is over. */
   void end(Call call) {
     running.remove(call);
+    service.ends(call);
   }
 
   /**
@@ -386,7 +372,7 @@ final class EffectLedger {
   /** An effect's execution was interrupted, as it took too long. */
   void timedOut(Call call) {
     running.remove(call);
-    hungUp.put(call, world.nowNanos() + HUNG_UP_NANOS);
+    service.hangsUp(call, world.nowNanos());
   }
 
   /** A node has applied the log up to {@code index}. */
@@ -402,7 +388,7 @@ final class EffectLedger {
   void died(int node) {
     versions.remove(node);
     int before = running.size();
-    running.stream().filter(call -> call.node() == node).forEach(call -> hungUp.put(call, world.nowNanos() + HUNG_UP_NANOS));
+    running.stream().filter(call -> call.node() == node).forEach(call -> service.hangsUp(call, world.nowNanos()));
     running.removeIf(call -> call.node() == node);
     cut += before - running.size();
   }

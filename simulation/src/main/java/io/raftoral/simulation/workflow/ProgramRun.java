@@ -6,7 +6,6 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ParentClosePolicy;
-import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedList;
 import io.raftoral.workflow.ReplicatedMap;
 import io.raftoral.workflow.ReplicatedVar;
@@ -20,6 +19,9 @@ import java.util.concurrent.Callable;
 
 /** The workflow code that carries out a {@link Program}: one object for each branch. */
 final class ProgramRun {
+  /** In the order of the letters with which {@linkplain Program#childId ids of children} end. */
+  private static final List<ParentClosePolicy> ON_CLOSE = List.of(ParentClosePolicy.TERMINATE, ParentClosePolicy.REQUEST_CANCEL, ParentClosePolicy.ABANDON);
+
   private final WorkflowContext context;
   private final Program.Outside outside;
   private final int version;
@@ -203,6 +205,9 @@ final class ProgramRun {
   private ChildWorkflow<Long> child(String program) {
     WorkflowType<String, Long> type = Program.type(version, outside);
     String id = Program.childId(context.workflowId(), path, step);
+    if (QueuedWork.isQueued(id)) {
+      return context.startChild(type, id, program, ON_CLOSE.get(step % 3), QueuedWork.ofChild(id));
+    }
     return switch (step % 3) {
       case 0 -> context.startChild(type, id, program);
       case 1 -> context.startChild(type, id, program, ParentClosePolicy.REQUEST_CANCEL);
@@ -221,8 +226,8 @@ final class ProgramRun {
   private Effect<Long> effect(String name, boolean mayFail) {
     long shown = seen;
     Effect<Long> effect = context.sideEffect(name, Long.class, call -> outside.call(call, name.equals("once"), mayFail, shown));
-    if (QueueClient.isQueued(context.workflowId())) {
-      effect = effect.withLimit(QueueEntry.in(QueueClient.PLACES).withKey(QueueClient.hasKeys(context.workflowId()) ? name : ""));
+    if (QueuedWork.isQueued(context.workflowId())) {
+      effect = effect.withLimit(QueuedWork.ofEffect(context.workflowId(), name));
     }
     return step % 2 == 0 ? effect : effect.withRecordedInput(shown);
   }

@@ -1,5 +1,8 @@
 package io.raftoral.simulation.workflow;
 
+import static io.raftoral.simulation.workflow.QueuedWork.PLACES;
+import static io.raftoral.simulation.workflow.QueuedWork.QUEUE;
+
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
@@ -7,23 +10,16 @@ import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
-import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletionException;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,15 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>In some seeds the queue is <i>rushed</i>: more and shorter workflows come faster than they can run, with priorities and
  * deduplication keys, also while the queue is paused or drains, and the operator purges it and changes its rate.
  */
-final class QueueClient {
-  /** Where the side effects of these workflows wait. */
-  static final String PLACES = "places";
-
-  /** Where the workflows wait. */
-  static final String QUEUE = "queue";
-
-  private static final long ATTEMPT_NANOS = 500_000_000L;
-  private static final double RETRY_NANOS = 40_000_000;
+final class QueueClient implements QueueWorkload {
   private static final double THINK_NANOS = 300_000_000;
   private static final int MAX_OPERATIONS = 3;
   private static final double RUSH_NANOS = 10_000_000;
@@ -57,6 +45,7 @@ final class QueueClient {
   private final ScheduleClient.Runs runs;
   private final SimRandom random;
   private final QueueModel model;
+  private final QueueRequests requests;
 
   /** Decides whether there is a rush, and what happens in it. */
   private final SimRandom rush;
@@ -70,12 +59,10 @@ final class QueueClient {
   /** Whether workflows have several branches, so that many side effects wait at a time. */
   private final boolean crowded;
 
-  /** Whether some workflows {@linkplain #hasKeys give their side effects keys}. */
+  /** Whether some workflows {@linkplain QueuedWork#hasKeys give their side effects keys}. */
   private final boolean keyed;
 
   private final List<QueueCheck.Entry> entries = new ArrayList<>();
-  private int attempt;
-  private int requests;
   private int starts;
   private boolean there;
   private boolean healed;
@@ -102,21 +89,13 @@ final class QueueClient {
     this.rushed = !crowded && rush.chance(0.8);
     this.purges = rushed && rush.chance(0.5);
     this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
-  }
-
-  /** Whether a workflow comes from the queue. */
-  static boolean isQueued(String workflowId) {
-    return workflowId.startsWith("q");
-  }
-
-  /** Whether the side effects of such a workflow have their names for keys, of each of which one may run at a time. */
-  static boolean hasKeys(String workflowId) {
-    return workflowId.startsWith("qk");
+    this.requests = new QueueRequests(scene, random, model, rushed);
   }
 
   void start(long withinNanos) {
-    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> put(PLACES, QueueLimits.atMost(places).withRunningPerKey(1), () -> {
-      ledger.places(places);
+    QueueLimits ofEffects = QueueLimits.atMost(places).withRunningPerKey(1);
+    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> requests.put(PLACES, ofEffects, () -> {
+      ledger.limits(ofEffects);
       put(limits, () -> {
         there = true;
         next();
@@ -124,10 +103,10 @@ final class QueueClient {
     }));
   }
 
-  /** No workflow is started any more. The limits go, but for that of each key: what waits has to end soon. */
-  void heal() {
+  @Override
+  public void heal() {
     healed = true;
-    attempt++;
+    requests.giveUp();
     if (there) {
       free();
     }
@@ -136,75 +115,32 @@ final class QueueClient {
   private void free() {
     change(Kind.RESUME, () -> {
       freedNanos = Math.min(freedNanos, world.nowNanos());
-      ledger.places(Integer.MAX_VALUE);
+      ledger.limits(QueueLimits.NONE);
       // Those of dead nodes would be taken for a minute.
-      put(PLACES, QueueLimits.NONE, () -> put(QueueLimits.NONE.withRunningPerKey(1), () -> {
+      requests.put(PLACES, QueueLimits.NONE, () -> put(QueueLimits.NONE.withRunningPerKey(1), () -> {
         freed = true;
         look();
       }));
     });
   }
 
-  /** What is not over, null if nothing. */
-  @Nullable String waitsFor() {
+  @Override
+  public @Nullable String waitsFor() {
     return there && !over ? "the queue, into which " + entries.size() + " workflows were started" : null;
   }
 
   // ------------------------------------------------------------------------------------------- requests
 
-  /** Asks any node, and another one if no answer comes, until it is done. A start in a rush may be turned away: it has no answer. */
-  private void ask(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
-    int mine = ++attempt;
-    int node = 1 + random.nextInt(cluster.nodes());
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (mine == attempt) {
-        ask(request, done);
-      }
-    });
-    cluster.onNode(node, engine -> {
-      var _ = engine.requests().execute(request).whenComplete((answer, refused) -> {
-        if (mine == attempt) {
-          int next = ++attempt;
-          if (refused == null) {
-            done.accept(answer, node);
-          } else if (rushed && request instanceof Request.StartAgain && isTurnedAway(refused)) {
-            done.accept(null, node);
-          } else {
-            marks.hit(Mark.COMMAND_REFUSED);
-            later(RETRY_NANOS, () -> {
-              if (next == attempt) {
-                ask(request, done);
-              }
-            });
-          }
-        }
-      });
-    });
-  }
-
-  private static boolean isTurnedAway(Throwable failure) {
-    return (failure instanceof CompletionException ? failure.getCause() : failure) instanceof RefusedException refused
-        && (refused.code() == RefusedException.Code.ID_IN_USE || refused.code() == RefusedException.Code.OVERLOADED);
-  }
-
-  private void later(double meanNanos, Runnable action) {
-    world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
-  }
-
   private void put(QueueLimits wanted, Runnable next) {
-    put(QUEUE, wanted, next);
-  }
-
-  private void put(String name, QueueLimits wanted, Runnable next) {
-    ask(new Request.PutQueue(name, wanted, false, "r" + ++requests), (answer, node) -> next.run());
+    requests.put(QUEUE, wanted, next);
   }
 
   private void change(Kind kind, Runnable next) {
-    ask(new Request.ChangeQueue(QUEUE, kind, "r" + ++requests), (answer, node) -> next.run());
+    requests.change(QUEUE, kind, next);
   }
 
   private void next() {
-    later(rushed ? RUSH_NANOS : THINK_NANOS, () -> {
+    requests.later(rushed ? RUSH_NANOS : THINK_NANOS, () -> {
       if (healed || starts >= count) {
         return;
       }
@@ -215,7 +151,7 @@ final class QueueClient {
       switch (random.nextInt(6)) {
         case 0 -> put(limits.withRunning(1), this::next);
         case 1 -> put(limits, this::next);
-        case 2 -> change(Kind.PAUSE, () -> later(THINK_NANOS, () -> {
+        case 2 -> change(Kind.PAUSE, () -> requests.later(THINK_NANOS, () -> {
           if (!healed) {
             change(Kind.RESUME, this::next);
           }
@@ -257,19 +193,13 @@ final class QueueClient {
     starts++;
     QueueEntry entry = entry();
     String program = program();
-    Request.Start start =
-        new Request.Start(
-            Program.TYPE, 0, id, ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8), Request.Start.NO_TIMEOUT, Map.of(Program.HEADER, id));
-    Request.StartAgain request = new Request.StartAgain(start, "start", IdReuse.NEVER, "", new byte[0], false, entry);
+    Request.StartAgain request = QueueRequests.startOf(id, program, entry);
     if (rushed && rush.chance(0.1)) {
       // As a client does that has lost its connection. Only the second answer counts.
-      ask(request, (answer, node) -> {});
+      requests.ask(request, () -> {});
     }
-    ask(request, (answer, node) -> {
-      if (answer instanceof Answer.Started started) {
-        if (!model.hasTaken(id)) {
-          cluster.violated(Invariant.QUEUES, node, "a start to return when its workflow is in the queue", id + " never was");
-        }
+    requests.start(request, started -> {
+      if (started != null) {
         entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
         // A purge terminates it as a schedule would.
         runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
@@ -317,7 +247,7 @@ final class QueueClient {
         change(Kind.RESUME, () -> {});
       }
     });
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
+    world.after(QueueRequests.ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
       if (!over) {
         look();
       }

@@ -6,10 +6,10 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.state.Lending;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,14 +17,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The promises of {@code docs/queues.md} for one queue of workflows, written down a second time. The model is told in the order of the
+ * The promises of {@code docs/queues.md} for one queue, written down a second time. The model is told in the order of the
  * log what operators have asked for and what the applier did, and reports each step that the queue was not allowed to take.
  *
  * <p>The workflows of one key and priority are a <i>line</i>. A line has a <i>turn</i> while its key has room, and a new one after each
  * of its workflows that begins. A place goes to the oldest turn of the best priority, and every tenth to the oldest of all. Turns that
  * one step has brought about are equally old.
  *
- * <p>It knows neither {@code longSleep} nor restarts, and looks at all that waits in each step: it is made for a few dozen workflows.
+ * <p>A side effect's question for a place counts as a workflow here, and an id stands for all runs that continue one another. The model
+ * looks at all that waits in each step: it is made for a few dozen.
  */
 final class QueueModel {
   private static final int FOR_THE_OLDEST = 10;
@@ -40,13 +41,18 @@ final class QueueModel {
 
   private final Report report;
   private final Marks marks;
-  private final Set<String> taken = new HashSet<>();
+
+  /** All that were ever taken, by id. */
+  private final Map<String, QueueEntry> taken = new HashMap<>();
 
   /** By workflow id, in the order of their starts. */
   private final Map<String, QueueEntry> waiting = new LinkedHashMap<>();
 
   /** The keys of those that have places, by workflow id. */
   private final Map<String, String> running = new LinkedHashMap<>();
+
+  /** Those that have given their places back before a long sleep, and have not ended. */
+  private final Set<String> placeless = new LinkedHashSet<>();
 
   /** Those that wait, and that a purge has to end. */
   private final Set<String> purged = new LinkedHashSet<>();
@@ -58,6 +64,7 @@ final class QueueModel {
   private final List<Long> begunMs = new ArrayList<>();
 
   private QueueLimits limits = QueueLimits.NONE;
+  private Lending lending = Lending.NOT;
   private boolean paused;
   private boolean draining;
   private String lastPurge = "";
@@ -74,11 +81,34 @@ final class QueueModel {
   }
 
   boolean hasTaken(String id) {
-    return taken.contains(id);
+    return taken.containsKey(id);
   }
 
   boolean isWaiting(String id) {
     return waiting.containsKey(id);
+  }
+
+  boolean isOpen(String id) {
+    return waiting.containsKey(id) || running.containsKey(id) || placeless.contains(id);
+  }
+
+  /** How many wait or have begun, and have not ended. */
+  int open() {
+    return waiting.size() + running.size() + placeless.size();
+  }
+
+  /** Whether the queue is paused or drains. */
+  boolean isHeldUp() {
+    return paused || draining;
+  }
+
+  QueueLimits limits() {
+    return limits;
+  }
+
+  /** Grows with everything that may have changed the counts. */
+  long steps() {
+    return steps;
   }
 
   // ----------------------------------------------------------------------------------- what operators ask
@@ -116,15 +146,65 @@ final class QueueModel {
 
   /** A workflow waits from now on. */
   void takes(String id, QueueEntry entry) {
-    if (!taken.add(id)) {
+    if (taken.put(id, entry) != null) {
       violated("a workflow to be taken once", id + " is taken again");
     } else if (draining) {
       violated("a queue that drains to take nothing", id + " is taken");
+    } else if (hasEnoughWaiting()) {
+      violated(limits.waiting() + " to wait at most", id + " is taken");
     } else if (isDuplicate(entry)) {
       violated("one workflow to wait under a deduplication key", id + " is taken with " + entry);
     }
     waiting.put(id, entry);
     updateTurns();
+  }
+
+  /** A child waits from now on, also if the queue is full or drains. A parent that was restarted starts it again. */
+  void takesChild(String id, QueueEntry entry) {
+    if (isOpen(id)) {
+      violated("a workflow to be taken once", id + " is taken again");
+    }
+    taken.put(id, entry);
+    waiting.put(id, entry);
+    updateTurns();
+  }
+
+  /** A workflow was restarted, and goes to the end of its line, also if the queue is full or drains. */
+  void waitsAgain(String id) {
+    QueueEntry entry = taken.get(id);
+    if (entry == null || isOpen(id) && !isWaiting(id)) {
+      violated("a workflow that has begun to go on without waiting again", id + " waits");
+      return;
+    }
+    waiting.remove(id);
+    waiting.put(id, entry.withDeduplicationKey(""));
+    updateTurns();
+  }
+
+  /** A workflow was restarted, and does not wait. */
+  void goesOnAtOnce(String id) {
+    if (!isOpen(id) || isWaiting(id)) {
+      violated("a workflow that is restarted while it waits, or after its end, to wait for a place", id + " runs");
+    }
+    steps++;
+  }
+
+  /** A side effect or the run of a schedule was refused, which are not told why. */
+  void refuses(String id) {
+    if (!draining && !hasEnoughWaiting()) {
+      violated("a queue that is not full and does not drain to take what comes", id + " is refused");
+    }
+  }
+
+  /** A start was refused because too many wait. */
+  void refusesAsFull(String id) {
+    if (!hasEnoughWaiting()) {
+      violated("a queue to take workflows until " + limits.waiting() + " wait", id + " is refused");
+    }
+  }
+
+  private boolean hasEnoughWaiting() {
+    return waiting.size() >= limits.waiting();
   }
 
   /** A start was refused because the queue drains. */
@@ -212,7 +292,35 @@ final class QueueModel {
     });
   }
 
-  /** A workflow is over. Nothing but a purge ends one that waits: no client here asks for that. */
+  /** A workflow falls asleep in a wait that is to last for so long in all, or may. */
+  void sleeps(String id, long waitMs, boolean awaitsPlaces) {
+    boolean isLong = !limits.longSleep().isZero() && waitMs >= limits.longSleep().toMillis();
+    if (isLong && !awaitsPlaces && running.remove(id) != null) {
+      placeless.add(id);
+    }
+    updateTurns();
+  }
+
+  /** A side effect that waits is about to get its place, and its process may pass that on so. */
+  void lends(String id, Lending lent) {
+    QueueEntry entry = waiting.get(id);
+    if (entry != null && lent != Lending.NOT && (limits.rate() > 0 || !entry.key().isEmpty() || !waiting.values().stream().allMatch(entry::equals))) {
+      violated("no place to be lent with a rate, a key, or past another line", id + " gets one " + lent);
+    }
+  }
+
+  /** From now on this holds for the places that were lent. */
+  void lends(Lending lent) {
+    lending = lent;
+  }
+
+  /** So many more side effects have had places that were lent. */
+  void passes(long more) {
+    begun += more;
+    steps++;
+  }
+
+  /** A workflow is over, and nobody has asked for that: nothing but a purge ends it while it waits. */
   void ends(String id, boolean terminated) {
     if (waiting.containsKey(id)) {
       marks.hit(Mark.QUEUE_PURGED);
@@ -220,9 +328,22 @@ final class QueueModel {
         violated("a workflow to wait until it begins, or a purge terminates it", id + " ends");
       }
     }
+    stops(id);
+  }
+
+  /** A workflow is over because its client, its parent or its schedule wants that. */
+  void stops(String id) {
     waiting.remove(id);
     running.remove(id);
+    placeless.remove(id);
+    purged.remove(id);
     updateTurns();
+  }
+
+  /** A side effect has its place or its turn no more. */
+  void forgets(String id) {
+    taken.remove(id);
+    stops(id);
   }
 
   /** A command is over, and with it all that follows from it. Under a rate, a later command may be the one that lets the next begin. */
@@ -231,7 +352,13 @@ final class QueueModel {
       violated("a purge to end all that wait", purged + " are left");
     } else if (!paused && !isFull() && limits.rate() == 0 && !turns.isEmpty()) {
       violated("workflows to begin when there is room", "none begins of " + turns.keySet());
+    } else if (lending != Lending.NOT && !mayStayLent()) {
+      violated("loans to end with a pause, and to be short while others wait", "places are lent " + lending);
     }
+  }
+
+  private boolean mayStayLent() {
+    return !paused && (lending == Lending.BRIEFLY || lending == Lending.TO_A_PARTY && turns.size() <= 1 || waiting.isEmpty());
   }
 
   // ------------------------------------------------------------------------------------------------- room
@@ -256,6 +383,11 @@ final class QueueModel {
   }
 
   private void violated(String expected, String actual) {
-    report.violated(Invariant.QUEUES, 0, expected, actual + ", while " + running + " run and " + waiting.keySet() + " wait");
+    report.violated(Invariant.QUEUES, 0, expected, actual + ", while " + this);
+  }
+
+  @Override
+  public String toString() {
+    return running + " run and " + waiting.keySet() + " wait" + (placeless.isEmpty() ? "" : ", and " + placeless + " have no places");
   }
 }

@@ -7,6 +7,7 @@ import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
+import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -85,7 +86,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final Timetable timetable;
   private final List<WorkflowClient> clients = new ArrayList<>();
   private final List<ScheduleClient> schedules = new ArrayList<>();
-  private @Nullable QueueClient queue;
+  private @Nullable QueueWorkload queue;
   private @Nullable QueueWatch queueWatch;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
@@ -94,9 +95,13 @@ public final class RandomWorkflows implements EngineSetup {
   /** Whether most effects outlast elections, until the cluster is healed. */
   private boolean slow;
 
+  /** Whether they all have owners, and are busy with side effects from the beginning. */
   private final boolean owned;
 
-  /** Whether the plan asks for owners, which a group in an older format cannot have. */
+  /** Whether the plan is there for its queues. */
+  private final boolean ofQueues;
+
+  /** Whether the plan asks for owners or queues, which a group in an older format cannot have. */
   private final boolean needsNewestFormat;
 
   private final Skills skills;
@@ -121,7 +126,6 @@ public final class RandomWorkflows implements EngineSetup {
    *
    * @param leasesHold whether clocks are good enough for leases to be trusted
    * @param retentionMs how long runs are kept that are over, 0 for ever
-   * @param owned whether they all have owners, and are busy with side effects from the beginning
    * @param fixed what every process asks for, null if the seed decides
    */
   public RandomWorkflows(
@@ -131,10 +135,11 @@ public final class RandomWorkflows implements EngineSetup {
       boolean leasesHold,
       long retentionMs,
       EngineThreads.Kind threads,
-      boolean owned,
+      Profile profile,
       @Nullable OwnerPolicy fixed) {
-    this.owned = owned;
-    this.needsNewestFormat = owned || fixed == OwnerPolicy.EVERY_NODE;
+    this.owned = profile == Profile.OWNERS;
+    this.ofQueues = profile == Profile.QUEUES;
+    this.needsNewestFormat = owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
@@ -147,7 +152,7 @@ public final class RandomWorkflows implements EngineSetup {
     double drawn = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
-    this.slow = owned || policy.chance(0.3);
+    this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.chronicle = new Chronicle(cluster::violated, retentionMs);
     this.upgrade = new RollingUpgrade(world, cluster, marks);
@@ -191,11 +196,20 @@ public final class RandomWorkflows implements EngineSetup {
 
   /** Plans a queue with {@code count} workflows, unless that is 0. */
   public void queue(int count, long withinMs) {
-    if (count > 0) {
-      QueueModel model = new QueueModel(cluster::violated, marks);
-      queueWatch = new QueueWatch(QueueClient.QUEUE, model, cluster::violated);
-      queue = new QueueClient(scene, count, model, this::scheduled);
-      queue.start(withinMs * 1_000_000 / 2);
+    if (count == 0) {
+      return;
+    }
+    QueueWatch watch = new QueueWatch(cluster, marks, ofQueues);
+    queueWatch = watch;
+    if (ofQueues) {
+      MixedQueueClient client = new MixedQueueClient(scene, count, watch);
+      queue = client;
+      // When the nodes have begun.
+      world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
+    } else {
+      QueueClient client = new QueueClient(scene, count, watch.model(QueuedWork.QUEUE), this::scheduled);
+      queue = client;
+      client.start(withinMs * 1_000_000 / 2);
     }
   }
 
@@ -356,12 +370,16 @@ public final class RandomWorkflows implements EngineSetup {
         .withSharing(sharing(node))
         .withLeaseMarginMs(LEASE_MARGIN_MS)
         .withLimits(new RunLimits(RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100)))
-        .withSleep(
-            new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, 10_000L), nodeRandom.pick(1L, 400L, 60_000L)))
+        .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
         .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP)
         .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
         .withBusyEffects(world.random("busy." + lives).pick(1, 1, 1, 1_000));
+  }
+
+  /** Where queues are looked at, runs always fall asleep within the seconds that their waits take. */
+  private EngineConfig.Sleep sleep(SimRandom nodeRandom) {
+    return new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, ofQueues ? 400L : 10_000L), nodeRandom.pick(1L, 400L, ofQueues ? 400L : 60_000L));
   }
 
   private EngineConfig.Sharing sharing(int node) {
@@ -535,6 +553,9 @@ public final class RandomWorkflows implements EngineSetup {
         cluster.violated(Invariant.I9_JOURNAL, node, "effects on nodes that have their code and its label", "" + effect);
       }
       EffectLedger.Call call = ledger.begin(effect, node, once, shown);
+      if (queueWatch != null && QueuedWork.isQueued(effect.workflowId())) {
+        queueWatch.effectBegins(node, ledger.limitedOn(node));
+      }
       cluster.traceWorkflow(node, "effect " + effect.effect() + " of " + effect.idempotencyKey() + " begins");
       try {
         work(effect);

@@ -22,6 +22,9 @@ public interface WorkflowCluster {
   /** Which node was elected in a term, 0 if none. */
   int leaderOf(long term);
 
+  /** What a wall clock shows that is right. */
+  long nowMs();
+
   /** The nodes' election timeout. */
   long electionTimeoutMs();
 

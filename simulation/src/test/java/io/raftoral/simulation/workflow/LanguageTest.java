@@ -43,7 +43,6 @@ class LanguageTest {
   private static final Map<String, String> LEFT_OUT =
       Map.of(
           "WorkflowContext.onUpdate/4", "its default calls the one with a validator",
-          "WorkflowContext.startChild/5", "a child in a queue waits as the runs do that clients put there",
           "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then",
           "Effect.name/0", "what was asked for",
           "EffectContext.counts/0", "of no influence on the run: EffectCountsTest shows what becomes of them",

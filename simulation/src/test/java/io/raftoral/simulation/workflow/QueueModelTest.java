@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.state.Lending;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -190,5 +191,59 @@ class QueueModelTest {
     breaks("to end all that wait", model::settled);
     model.resume();
     breaks("never to begin", () -> begin(0, "b"));
+  }
+
+  @Test
+  void startIsRefusedJustWhileAsManyWaitAsMay() {
+    model.put(QueueLimits.NONE.withWaiting(2));
+    take(PLAIN, "a");
+    breaks("until 2 wait", () -> model.refusesAsFull("b"));
+    breaks("not full", () -> model.refuses("b"));
+    take(PLAIN, "b");
+    model.refusesAsFull("c");
+    model.takesChild("a/1", PLAIN);
+    model.waitsAgain("a");
+    breaks("2 to wait at most", () -> take(PLAIN, "c"));
+  }
+
+  @Test
+  void placeIsGivenBackForALongSleepAloneAndNotWhileASideEffectWaits() {
+    model.put(QueueLimits.atMost(1));
+    take(PLAIN, "a", "b");
+    begin(0, "a");
+    model.sleeps("a", Long.MAX_VALUE, false);
+    model.put(QueueLimits.atMost(1).withLongSleep(Duration.ofSeconds(1)));
+    model.sleeps("a", 999, false);
+    model.sleeps("a", Long.MAX_VALUE, true);
+    model.settled();
+    model.sleeps("a", 1_000, false);
+    breaks("when there is room", model::settled);
+    assertThat(model.isOpen("a")).isTrue();
+  }
+
+  @Test
+  void restartKeepsThePlaceOfAWorkflowThatRunsAndSendsOthersToTheEnd() {
+    take(PLAIN, "a", "b", "c");
+    begin(0, "a");
+    model.goesOnAtOnce("a");
+    breaks("without waiting again", () -> model.waitsAgain("a"));
+    breaks("to wait for a place", () -> model.goesOnAtOnce("b"));
+    model.ends("a", false);
+    breaks("to wait for a place", () -> model.goesOnAtOnce("a"));
+    model.waitsAgain("b");
+    breaks("order of their starts", () -> begin(0, "b"));
+  }
+
+  @Test
+  void placesAreLentWithinOneLineAndBrieflyOnceAnotherWaits() {
+    take(PLAIN, "a", "b");
+    model.lends("a", Lending.TO_A_PARTY);
+    model.put(QueueLimits.atMost(1));
+    begin(0, "a");
+    model.lends(Lending.TO_A_PARTY);
+    model.settled();
+    take(PLAIN.withPriority(1), "c");
+    breaks("to be short", model::settled);
+    breaks("past another line", () -> model.lends("c", Lending.BRIEFLY));
   }
 }

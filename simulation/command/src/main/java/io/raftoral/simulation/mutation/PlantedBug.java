@@ -134,7 +134,7 @@ public enum PlantedBug {
       "a side effect runs before it has a place of its queue", new Returns(Names.RUN + "Places$Asked", "isGiven", 1),
       new Returns(Names.RUN + "Places$Asked", "isCurrent", 1)),
   PLACES_LOST_TOO_EARLY(
-      "a process loses the places of its side effects while it runs them", new Returns(Names.ENGINE + "state.PlaceState", "silenceMs", 600)),
+      "a process loses the places of its side effects while it runs them", new Returns(Names.PLACE_STATE, "silenceMs", 600)),
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
       new CallAnswers(Names.RUN + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
@@ -173,6 +173,80 @@ public enum PlantedBug {
       new CallAnswers(Names.RUN + "RunHost", "restored", "asked", 0)),
   WAITING_OVERLOOKS_REQUESTS(
       "whoever waits for a time takes no signal or update", new CallAnswers(Names.RUN + "BranchWaits$Either", "poll", "next", 0)),
+  // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
+  LONG_SLEEP_KEEPS_ITS_PLACE(
+      "a run keeps its place through a long sleep", Profile.QUEUES,
+      new Skips(Names.QUEUE_STATE, "rests")),
+  SHORT_SLEEP_FREES_ITS_PLACE(
+      "a run gives its place back however short its sleep is", Profile.QUEUES,
+      new ComparesEqual(Names.QUEUE_STATE, "rests", 2)),
+  PLACE_FREED_WHILE_AN_EFFECT_WAITS(
+      "a run gives its place back while its side effect waits for one", Profile.QUEUES,
+      new CallAnswers(Names.APPLIER, "rest", "isEmpty", 1)),
+  ANY_NUMBER_MAY_WAIT(
+      "a queue does not look how many wait", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_STATE, "refusalOf", "waiting", Long.MAX_VALUE)),
+  FULL_TOO_EARLY(
+      "a queue is full as soon as one waits", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_STATE, "refusalOf", "waiting", 1)),
+  CHILD_SKIPS_ITS_QUEUE(
+      "a child begins without a place", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.Starts", "child", "find", 0)),
+  SCHEDULE_OVERFILLS_ITS_QUEUE(
+      "a queue that is full or drains takes the run of a schedule", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.ScheduleState", "begin", "refusal", 0)),
+  RESTART_SKIPS_ITS_QUEUE(
+      "a run that is restarted while it waits, or after its end, begins without a place", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.Starts", "restart", "ticketAgain", 0)),
+  RESTART_GIVES_UP_ITS_PLACE(
+      "a run that has begun waits again when it is restarted", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.Starts", "restart", "waits", 1)),
+  NEW_RUN_HAS_NO_PLACE(
+      "a run that continues as a new one gives its place to somebody else", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_STATE, "leave", "goesOn", 0)),
+  NEW_RUN_LEAKS_ITS_PLACE(
+      "the place that a run has handed on stays taken for ever", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_STATE, "leave", "putNew", 0)),
+  EFFECTS_OUTRUN_THE_RATE(
+      "a side effect that finds room does not look at the rate", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.LiveQueue", "hasRoom", "nextMs", 0)),
+  PLACES_LENT_UNDER_A_RATE(
+      "places are passed on in a queue that has a rate", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.LiveQueue", "lending", "rate", 0)),
+  EFFECT_JUMPS_THE_LINE(
+      "a side effect that finds room goes before those that wait", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_LINES, "beginsAtOnce", "hasTurns", 0)),
+  EFFECT_JUMPS_ITS_KEY(
+      "a side effect that finds room does not look how many of its key run", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_LINES, "beginsAtOnce", "admits", 1)),
+  KEY_OF_EFFECTS_STAYS_BLOCKED(
+      "a key gets no turn when the place of its side effect is free", Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_LINES, "freeOfEffect", "follow", 0)),
+  PLACE_LENT_PAST_OTHER_LINES(
+      "a place is passed on though other keys and priorities wait", Profile.QUEUES,
+      new ComparesEqual(Names.PLACE_STATE, "give", 1)),
+  SLEEPER_GOES_TO_THE_END(
+      "a side effect whose run has slept stands at the end of its line", Profile.QUEUES,
+      new Returns(Names.ENGINE + "state.KeptTurns", "find", 0)),
+  SLEEPER_NOT_WOKEN(
+      "a run sleeps on when its side effect has a place", Profile.QUEUES,
+      new Skips(Names.ENGINE + "state.KeptTurns", "called")),
+  LATE_PLACES_KEPT(
+      "a dead node keeps every place that comes for it", Profile.QUEUES,
+      new Skips(Names.ENGINE + "state.PlaceHolders", "doubt")),
+  LATE_PLACE_USED_AT_ONCE(
+      "a side effect begins in a late place before its process was heard again", Profile.QUEUES,
+      new Returns(Names.ENGINE + "state.Applied$PlaceGiven", "heardFromMs", 0)),
+  LATE_PLACE_FREED_AT_ONCE(
+      "a process has no time to answer for a late place", Profile.QUEUES,
+      new CallAnswers(Names.ENGINE + "state.PlaceHolders", "doubt", "clockMs", 0)),
+  PLACES_IN_USE_GO_WITH_LATE_ONES(
+      "a process that does not answer for a late place loses all its places", Profile.QUEUES,
+      new CallAnswers(Names.PLACE_STATE, "lambda$lose$0", "seenMs", 0)),
+  // The other field is true of every question that is read from the store.
+  DEAD_NODE_KEEPS_ITS_TURNS(
+      "a process that does not answer for a late place stays in line", Profile.QUEUES,
+      new ReadsOtherField(Names.PLACE_STATE, "lambda$lose$0", "given", "isQuestionWritten")),
   // Lost disks, snapshots and upgrades once more.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",
@@ -312,6 +386,7 @@ public enum PlantedBug {
     static final String STATE_WRITER = ENGINE + "state.StateWriter";
     static final String QUEUE_STATE = ENGINE + "state.QueueState";
     static final String QUEUE_LINES = ENGINE + "state.QueueLines";
+    static final String PLACE_STATE = ENGINE + "state.PlaceState";
 
     private Names() {}
   }

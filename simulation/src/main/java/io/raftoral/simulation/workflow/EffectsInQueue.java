@@ -1,0 +1,243 @@
+package io.raftoral.simulation.workflow;
+
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Invariant.Report;
+import io.raftoral.simulation.workflow.HolderModel.Moment;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.state.Applied;
+import io.raftoral.workflow.engine.state.RunInfo;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.QueueCodec;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells a {@link QueueModel}, and a {@link HolderModel} of each process, what commands do to the side effects of their queue.
+ *
+ * <p>A question passes from its process to its run when that falls asleep, and back to the process that asks for the same effect when the
+ * run is awake. To the model it is the same one all the while: so it has to keep its place in line.
+ */
+final class EffectsInQueue {
+  /** How long a place waits for the code of a run that it has woken. */
+  private static final long CLAIMED_WITHIN_MS = 10_000;
+
+  private static final long NOT_GIVEN = Long.MAX_VALUE;
+
+  /** A side effect's question for a place. */
+  private static final class Question {
+    private final String id;
+    private final QueueEntry entry;
+    private String effect;
+    private long givenMs = NOT_GIVEN;
+    private long passes;
+
+    /** The run that keeps it, while one does. */
+    private long run;
+
+    private Question(String id, QueueEntry entry, String effect) {
+      this.id = id;
+      this.entry = entry;
+      this.effect = effect;
+    }
+  }
+
+  private final QueueModel model;
+  private final Report report;
+  private final Function<RunInfo, List<Long>> turnsOf;
+  private final Map<Holder, HolderModel> holders = new LinkedHashMap<>();
+
+  /** By who has them, and by number. Those that runs keep are {@link Holder#NOBODY}'s. */
+  private final Map<Holder, TreeMap<Long, Question>> questions = new HashMap<>();
+
+  private final Set<Long> asleep = new HashSet<>();
+  private long asked;
+
+  /**
+   * Of the one queue in which side effects wait.
+   *
+   * @param turnsOf under which numbers the state has the turns that a run keeps
+   */
+  EffectsInQueue(QueueModel model, Report report, Function<RunInfo, List<Long>> turnsOf) {
+    this.model = model;
+    this.report = report;
+    this.turnsOf = turnsOf;
+  }
+
+  /** See {@link HolderModel#checkOverdue}. */
+  void checkOverdue(long nowMs, long ledMs) {
+    holders.values().forEach(holder -> holder.checkOverdue(nowMs, ledMs, keptForMs()));
+  }
+
+  /** In how many places the newest process of a node may run side effects. */
+  long usable(int node) {
+    return holders.keySet().stream()
+        .filter(holder -> holder.node() == node)
+        .max(Comparator.comparingLong(Holder::life))
+        .map(holder -> process(holder).usable())
+        .orElse(0L);
+  }
+
+  /** A command was applied, and these are its events. */
+  void read(WorkflowProto.Command command, List<Applied> events, Moment now) {
+    request(command, events, now.groupMs());
+    for (Applied event : events) {
+      switch (event) {
+        case Applied.HolderSeen seen -> process(seen.holder()).heard(new Moment(seen.seenMs(), now.appliedMs()));
+        case Applied.PlaceGiven answer -> answered(answer, now);
+        case Applied.LendingChanged changed when changed.queue().equals(QueuedWork.PLACES) -> model.lends(changed.lending());
+        case Applied.Rested rested when command.hasRest() -> sleeps(rested.info(), command.getRest());
+        case Applied.Woken woken -> asleep.remove(woken.info().run());
+        case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
+        default -> {}
+      }
+    }
+  }
+
+  // ---------------------------------------------------------------------------------------------- commands
+
+  /** Nothing else here knows how commands for places are encoded. */
+  private void request(WorkflowProto.Command command, List<Applied> events, long nowMs) {
+    if (command.hasAskPlace()) {
+      WorkflowProto.AskPlace ask = command.getAskPlace();
+      Holder holder = Holder.decode(ask.getHolder());
+      returns(holder, ask.getReturnedList());
+      Question question = new Question(ask.getEffect() + "#" + ++asked, QueueCodec.decode(ask.getEntry()), ask.getEffect());
+      asks(holder, ask.getNumber(), ask.getRun().getRun(), question, events);
+    } else if (command.hasReturnPlace()) {
+      returns(Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
+    } else if (command.hasPassPlace()) {
+      WorkflowProto.PassPlace pass = command.getPassPlace();
+      passed(of(Holder.decode(pass.getHolder())).get(pass.getNumber()), pass.getEffect(), pass.getPasses());
+    } else if (command.hasLosePlaces()) {
+      command.getLosePlaces().getHoldersList().forEach(holder -> loses(Holder.decode(holder), events, nowMs));
+    }
+  }
+
+  private void asks(Holder holder, long number, long run, Question question, List<Applied> events) {
+    if (of(holder).containsKey(number)) {
+      return;
+    }
+    Question kept = claim(run, question);
+    if (kept == null && events.stream().anyMatch(event -> event instanceof Applied.PlaceGiven place && !place.given() && place.number() == number)) {
+      model.refuses(question.id);
+      return;
+    }
+    if (kept == null) {
+      model.takes(question.id, question.entry);
+    }
+    of(holder).put(number, kept == null ? question : kept);
+    process(holder).asks(number);
+  }
+
+  private void returns(Holder holder, List<Long> numbers) {
+    for (long number : numbers) {
+      Question question = of(holder).remove(number);
+      if (question != null) {
+        process(holder).returns(number);
+        model.forgets(question.id);
+      }
+    }
+  }
+
+  private void passed(@Nullable Question question, String effect, long passes) {
+    if (question != null && question.givenMs == NOT_GIVEN) {
+      question.effect = effect;
+    } else if (question != null && passes > question.passes) {
+      model.passes(passes - question.passes);
+      question.passes = passes;
+    }
+  }
+
+  private void loses(Holder holder, List<Applied> events, long nowMs) {
+    if (holder.equals(Holder.NOBODY)) {
+      giveUp(turn -> turn.givenMs <= nowMs - CLAIMED_WITHIN_MS);
+    }
+    for (Applied event : events) {
+      if (event instanceof Applied.PlacesLost lost && lost.holder().equals(holder)) {
+        process(holder).loses(lost.numbers(), nowMs, keptForMs());
+        returns(holder, lost.numbers());
+      }
+    }
+  }
+
+  private void answered(Applied.PlaceGiven answer, Moment now) {
+    Question question = of(answer.holder()).get(answer.number());
+    if (question == null) {
+      if (answer.given()) {
+        report.violated(Invariant.QUEUES, 0, "places to go to side effects that wait", "" + answer);
+      }
+      return;
+    }
+    if (!answer.given()) {
+      model.ends(question.id, true);
+      returns(answer.holder(), List.of(answer.number()));
+      return;
+    }
+    // A place that was given to a run is told once more, to the process that claims it.
+    if (question.givenMs == NOT_GIVEN) {
+      model.lends(question.id, answer.lending());
+      model.begins(question.id, now.groupMs());
+    }
+    question.givenMs = now.groupMs();
+    if (!answer.holder().equals(Holder.NOBODY)) {
+      process(answer.holder()).gets(answer.number(), now);
+    } else if (asleep.contains(question.run)) {
+      report.violated(Invariant.QUEUES, 0, "the place of a side effect to wake its run", "run " + question.run + " sleeps on");
+    }
+  }
+
+  // --------------------------------------------------------------------------------- turns that runs keep
+
+  private void sleeps(RunInfo run, WorkflowProto.Rest rest) {
+    asleep.add(run.run());
+    giveUp(turn -> turn.run == run.run());
+    Holder holder = Holder.decode(rest.getHolder());
+    List<Long> turns = rest.getPlacesCount() == 0 ? List.of() : turnsOf.apply(run);
+    for (int i = 0; i < rest.getPlacesCount(); i++) {
+      Question question = of(holder).remove(rest.getPlaces(i));
+      if (question == null || question.givenMs != NOT_GIVEN || i >= turns.size()) {
+        report.violated(Invariant.QUEUES, 0, "a run that falls asleep to keep the turns of its side effects", run + " keeps " + turns + " of " + rest);
+        return;
+      }
+      process(holder).returns(rest.getPlaces(i));
+      question.run = run.run();
+      of(Holder.NOBODY).put(turns.get(i), question);
+    }
+  }
+
+  /** Takes the turn from a run that it has kept for such a question; null if it has none, or sleeps. */
+  private @Nullable Question claim(long run, Question question) {
+    List<Long> fitting = kept(turn -> turn.run == run && turn.entry.equals(question.entry) && turn.effect.equals(question.effect));
+    return fitting.isEmpty() || asleep.contains(run) ? null : of(Holder.NOBODY).remove(fitting.getFirst());
+  }
+
+  private void giveUp(Predicate<Question> which) {
+    returns(Holder.NOBODY, kept(which));
+  }
+
+  private List<Long> kept(Predicate<Question> which) {
+    return of(Holder.NOBODY).entrySet().stream().filter(turn -> which.test(turn.getValue())).map(Map.Entry::getKey).toList();
+  }
+
+  private Map<Long, Question> of(Holder holder) {
+    return questions.computeIfAbsent(holder, _ -> new TreeMap<>());
+  }
+
+  private HolderModel process(Holder holder) {
+    return holders.computeIfAbsent(holder, _ -> new HolderModel(report, "" + holder));
+  }
+
+  private long keptForMs() {
+    return model.limits().keptFor().toMillis();
+  }
+}

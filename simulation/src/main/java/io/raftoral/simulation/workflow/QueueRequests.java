@@ -1,0 +1,139 @@
+package io.raftoral.simulation.workflow;
+
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** What a client of queues asks of the cluster, one request at a time: a new one takes the place of the one before. */
+final class QueueRequests {
+  static final long ATTEMPT_NANOS = 500_000_000L;
+  private static final double RETRY_NANOS = 40_000_000;
+
+  private final World world;
+  private final WorkflowCluster cluster;
+  private final Marks marks;
+  private final SimRandom random;
+  private final QueueModel model;
+  private final boolean mayBeTurnedAway;
+  private int attempt;
+  private int requests;
+
+  /**
+   * None yet.
+   *
+   * @param mayBeTurnedAway whether a start is given up that the queue does not take
+   */
+  QueueRequests(Scene scene, SimRandom random, QueueModel model, boolean mayBeTurnedAway) {
+    this.world = scene.world();
+    this.cluster = scene.cluster();
+    this.marks = scene.marks();
+    this.random = random;
+    this.model = model;
+    this.mayBeTurnedAway = mayBeTurnedAway;
+  }
+
+  /** The start of a program into a queue. */
+  static Request.StartAgain startOf(String id, String program, QueueEntry entry) {
+    Request.Start start = new Request.Start(Program.TYPE, 0, id, json(program), Request.Start.NO_TIMEOUT, Map.of(Program.HEADER, id));
+    return new Request.StartAgain(start, "start", IdReuse.NEVER, "", new byte[0], false, entry);
+  }
+
+  static byte[] json(String program) {
+    return ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** A request id that was not used before. */
+  String nextId() {
+    return "r" + ++requests;
+  }
+
+  /** Nothing follows from the request that is under way, and it is not repeated. */
+  void giveUp() {
+    attempt++;
+  }
+
+  void put(String queue, QueueLimits wanted, Runnable next) {
+    ask(new Request.PutQueue(queue, wanted, false, nextId()), next);
+  }
+
+  void change(String queue, Request.ChangeQueue.Kind kind, Runnable next) {
+    ask(new Request.ChangeQueue(queue, kind, nextId()), next);
+  }
+
+  /** Tells {@code done} of the run, or of null if the start was turned away. */
+  void start(Request.StartAgain request, Consumer<Answer.@Nullable Started> done) {
+    String id = request.workflowId();
+    repeat(request, (answer, node) -> {
+      if (answer instanceof Answer.Started && !model.hasTaken(id)) {
+        cluster.violated(Invariant.QUEUES, node, "a start to return when its workflow is in the queue", id + " never was");
+      }
+      done.accept(answer instanceof Answer.Started started ? started : null);
+    });
+  }
+
+  void ask(Request.Command request, Runnable next) {
+    repeat(request, (answer, node) -> next.run());
+  }
+
+  /** Asks one node once, beside the request that is under way, and does not look what comes of it. */
+  void tell(Request.Command request) {
+    cluster.onNode(1 + random.nextInt(cluster.nodes()), engine -> {
+      var _ = engine.requests().execute(request);
+    });
+  }
+
+  /** Asks any node, and another one if no answer comes, until it is done. A start that is turned away has no answer. */
+  private void repeat(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
+    int mine = ++attempt;
+    int node = 1 + random.nextInt(cluster.nodes());
+    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
+      if (mine == attempt) {
+        repeat(request, done);
+      }
+    });
+    cluster.onNode(node, engine -> {
+      var _ = engine.requests().execute(request).whenComplete((answer, refused) -> {
+        if (mine == attempt) {
+          int next = ++attempt;
+          if (refused == null) {
+            done.accept(answer, node);
+          } else if (mayBeTurnedAway && request instanceof Request.StartAgain && isTurnedAway(refused)) {
+            done.accept(null, node);
+          } else {
+            marks.hit(Mark.COMMAND_REFUSED);
+            later(RETRY_NANOS, () -> {
+              if (next == attempt) {
+                repeat(request, done);
+              }
+            });
+          }
+        }
+      });
+    });
+  }
+
+  private static boolean isTurnedAway(Throwable failure) {
+    return (failure instanceof CompletionException ? failure.getCause() : failure) instanceof RefusedException refused
+        && (refused.code() == RefusedException.Code.ID_IN_USE || refused.code() == RefusedException.Code.OVERLOADED);
+  }
+
+  void later(double meanNanos, Runnable action) {
+    world.after(random.exponential(meanNanos), World.NOBODY, EventKind.CLIENT, action);
+  }
+}
