@@ -294,6 +294,7 @@ final class Branch implements Lingering.Sender {
           return;
         }
         parks(idle, untilMs);
+        host.dismissIfThrough();
         if (untilMs != RunHead.NEVER) {
           // Under the lock: an alarm that went off before the thread counts as parked would be lost.
           alarm = services.runtime().schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
@@ -331,6 +332,7 @@ final class Branch implements Lingering.Sender {
     try (ShortLock _ = host.hold()) {
       over = true;
       tellParent();
+      host.dismissIfThrough();
     }
   }
 
@@ -455,6 +457,11 @@ final class Branch implements Lingering.Sender {
 
   boolean isFinished() {
     return over;
+  }
+
+  /** Whether the thread has ended, or waits and has nothing left to read. */
+  boolean isThrough() {
+    return over || parked && !lags;
   }
 
   /** Whether the thread runs, or is about to. */

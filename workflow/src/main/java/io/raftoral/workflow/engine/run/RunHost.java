@@ -391,6 +391,17 @@ final class RunHost {
       if (current != null && (isActive() || current.hasActed())) {
         dismiss("the run is over");
       }
+      dismissIfThrough();
+    }
+  }
+
+  /**
+   * Lets the shadow of a run go that is over, if it has gone through the journal. Where the end came from outside, its threads would wait
+   * there for ever. Needs the lock.
+   */
+  void dismissIfThrough() {
+    if (over && current != null && current.branches().stream().allMatch(Branch::isThrough)) {
+      dismiss("the run is over");
     }
   }
 

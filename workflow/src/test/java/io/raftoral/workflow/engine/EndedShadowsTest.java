@@ -1,0 +1,154 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.wire.Request;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A run that is ended from outside leaves no thread behind on any node, whether shadows lag or not. */
+class EndedShadowsTest extends Scenarios {
+  private static final int STEPS = 5;
+
+  /** Threads that are in the workflow's code. */
+  private final AtomicInteger threads = new AtomicInteger();
+
+  private final AtomicInteger shadowed = new AtomicInteger();
+
+  private String counted(Callable<String> code) throws Exception {
+    threads.incrementAndGet();
+    try {
+      return code.call();
+    } finally {
+      threads.decrementAndGet();
+    }
+  }
+
+  private String stepsAndWaits(WorkflowContext context) throws Exception {
+    return counted(
+        () -> {
+          for (int step = 0; step < STEPS; step++) {
+            context.sideEffect("step", String.class, _ -> "").withNoOp(_ -> shadowed.incrementAndGet()).call();
+          }
+          return context.receive("never", String.class);
+        });
+  }
+
+  private TestCluster cluster(int lagMs, WorkflowType<?, ?>... types) {
+    TestCluster three = TestCluster.of(3, config -> config.withShadowLagMs(lagMs), types);
+    cluster.set(three);
+    three.elect(1);
+    three.settle();
+    three.announceAll();
+    three.advance(1_000);
+    return three;
+  }
+
+  private TestCluster running(int lagMs, WorkflowCode<String, String> code) {
+    TestCluster three = cluster(lagMs, type(code));
+    three.submit("w", "w", "\"in\"");
+    three.settle();
+    return three;
+  }
+
+  private static void request(TestCluster three, Request.Command command) {
+    var answer = three.engine(1).requests().execute(command);
+    three.advance(2_000);
+    assertThat(answer).isCompletedWithValueMatching(any -> true);
+  }
+
+  private static void terminate(TestCluster three) {
+    request(three, new Request.Cancel("w", "t", "enough", true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void shadowsOfATerminatedRunGoThroughItsJournalAndEnd(int lagMs) {
+    terminate(running(lagMs, (context, _) -> stepsAndWaits(context)));
+
+    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(threads).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void everyBranchGoesThroughItsJournalAndEnds(int lagMs) {
+    terminate(
+        running(
+            lagMs,
+            (context, _) -> {
+              List<Callable<String>> tasks = List.of(() -> context.receive("never", String.class), () -> stepsAndWaits(context), () -> "");
+              return counted(() -> context.all(tasks).getFirst());
+            }));
+
+    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(threads).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void aShadowEndsThatWaitsForTheOutcomeOfAnEffect(int lagMs) {
+    terminate(
+        running(
+            lagMs,
+            (context, _) ->
+                counted(
+                    () -> context.sideEffect("slow", String.class, _ -> {
+                      while (true) {
+                        cluster.get().runtime.block();
+                      }
+                    }).call())));
+
+    assertThat(threads).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void shadowsOfARunEndWhoseTimeIsOver(int lagMs) {
+    TestCluster three = cluster(lagMs, type((context, _) -> stepsAndWaits(context)));
+
+    request(three, new Request.Start("w", 0, "w", json("\"in\""), 500, Map.of(), 0));
+
+    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(threads).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void aRestartLeavesOnlyTheThreadsOfTheNewRun(int lagMs) {
+    TestCluster three = running(lagMs, (context, _) -> stepsAndWaits(context));
+
+    request(three, new Request.Restart("w", 0, 0, "again"));
+
+    assertThat(threads).hasValue(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void shadowsOfAChildEndWithItsParent(int lagMs) {
+    WorkflowType<String, String> child = WorkflowType.of("child", 1, String.class, String.class, (context, _) -> stepsAndWaits(context));
+    TestCluster three =
+        cluster(
+            lagMs,
+            child,
+            type(
+                (context, input) -> {
+                  var _ = context.startChild(child, "c", input);
+                  return context.receive("go", String.class);
+                }));
+    three.submit("w", "w", "\"in\"");
+    three.settle();
+
+    request(three, new Request.Signal("w", "s", "go", json("\"x\""), false));
+
+    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(threads).hasValue(0);
+  }
+}
