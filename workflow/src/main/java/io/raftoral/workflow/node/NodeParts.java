@@ -69,8 +69,8 @@ final class NodeParts {
   static final int ELECTION_TICKS = 50;
 
   /**
-   * A shadow's thread reads its journal up to so much later. Busy workflows take several steps in that time, which cost one waking of
-   * the thread instead of one each; after a failover it has to catch up by a few milliseconds of work at most.
+   * A shadow's thread reads its journal up to so much later, and eight times as much if hundreds of workflows are busy. They take several
+   * steps in that time, which cost one waking of the thread instead of one each. It has caught up before a dead node's workflows move.
    */
   private static final int SHADOW_LAG_MS = 50;
 

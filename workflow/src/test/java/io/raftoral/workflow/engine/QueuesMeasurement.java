@@ -49,9 +49,9 @@ public final class QueuesMeasurement {
           (context, customer) -> context.sideEffect("charge", String.class, _ -> "").withLimit(QueueEntry.in("q").withKey(customer)).call());
 
   /** A million runs come sooner than the usual ten seconds let them fall asleep. */
-  private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(200, 60_000);
+  private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(1_000, 60_000);
 
-  private static final int MAX_AWAKE = 10_000;
+  private static final int MAX_AWAKE = 20_000;
 
   private QueuesMeasurement() {}
 
