@@ -200,7 +200,7 @@ final class EffectLedger {
           "effects where " + effect.fencingToken() + " lets the workflow act, which is node " + acting, "" + call);
     }
     Map.Entry<Long, Long> version = versions.getOrDefault(node, new TreeMap<>()).floorEntry(world.nowNanos() - TOKEN_NANOS);
-    if (version != null && effect.fencingToken() < version.getValue()) {
+    if (version != null && effect.fencingToken() < version.getValue() && !sharesToken(call)) {
       cluster.violated(Invariant.I9_JOURNAL, node,
           "an effect's token to be no older than the table of owners that its node has applied, version " + version.getValue(), "" + call);
     }
@@ -229,6 +229,17 @@ final class EffectLedger {
     }
     seen(effect.workflowId()).calls().add(call);
     return call;
+  }
+
+  /** Whether another branch of its run has had its token on this node: effects that overlap have one. */
+  private boolean sharesToken(Call call) {
+    return seen(call.context().workflowId()).calls().stream()
+        .anyMatch(
+            other ->
+                other.run() == call.run()
+                    && other.node() == call.node()
+                    && other.context().fencingToken() == call.context().fencingToken()
+                    && !other.place().branch().equals(call.place().branch()));
   }
 
   /**

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.CommandCodec;
 import io.raftoral.workflow.engine.state.KeyLayout;
@@ -15,6 +17,8 @@ import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +26,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -574,6 +580,51 @@ class OwnersTest {
     three.advance(500);
     assertThat(nodesThatCalled(three, id)).containsExactly("n1");
     assertThat(three.world.calls().getFirst().context().fencingToken()).isGreaterThan(before.version());
+  }
+
+  @Test
+  void effectsOfAWorkflowThatRunBesideEachOtherHaveOneToken() {
+    List<Long> arrived = new ArrayList<>();
+    AtomicReference<TestCluster> cluster = new AtomicReference<>();
+    EffectBody<Boolean> quick = effect -> arrived.add(effect.fencingToken());
+    EffectBody<Boolean> slow =
+        effect -> {
+          while (arrived.isEmpty()) {
+            cluster.get().runtime.block();
+          }
+          return quick.run(effect);
+        };
+    WorkflowType<String, Boolean> type =
+        WorkflowType.of(
+            "program", 1, String.class, Boolean.class,
+            (context, _) -> {
+              Callable<Boolean> first = () -> context.sideEffect("slow", Boolean.class, slow).call();
+              Callable<Boolean> second =
+                  () -> {
+                    context.sleep(Duration.ofSeconds(1));
+                    return context.sideEffect("quick", Boolean.class, quick).call();
+                  };
+              var _ = context.all(List.of(first, second));
+              return context.sideEffect("after", Boolean.class, quick).call();
+            });
+    TestCluster three = TestCluster.shared(3, type);
+    cluster.set(three);
+    three.elect(1);
+    three.settle();
+    three.announceAll();
+    three.advance(3_000);
+    var _ = start(three, 1, idOf(three, 1, "order-"), "");
+    three.advance(100);
+    OwnerTable before = owners(three, 1);
+    Holder second = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 2, "other-"))));
+    Holder third = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 3, "other-"))));
+
+    assign(three, before.version(), before.slots(third), second);
+    three.advance(2_000);
+    three.runtime.wakeAll();
+    three.advance(100);
+
+    assertThat(arrived).containsExactly(before.version(), before.version(), owners(three, 1).version());
   }
 
   @Test

@@ -191,7 +191,7 @@ final class EffectSlot {
 
   private boolean begins(RunningEffect effect) {
     // At each try, as others' tokens grow while it waits. And first: one that is read later may be the next owner's.
-    effect.token = services.ownership().token(epoch());
+    long token = services.ownership().token(epoch());
     if (effect.place != null && !effect.place.isCurrent()
         || !isUnderWay() && (services.lease().drainsAll() || services.lease().parts(branch))
         || !services.lease().tryStart(branch, epoch())) {
@@ -200,6 +200,7 @@ final class EffectSlot {
     if (effect.place != null) {
       effect.place.begins();
     }
+    effect.token = branch.incarnation().effectBegins(token);
     effect.span = Operation.Span.of(services.clock().nowMs(), effect.limitMs);
     running = effect;
     lastAt = branch.journal().position() + 1;
@@ -275,6 +276,7 @@ final class EffectSlot {
   void end() {
     try (ShortLock _ = host.hold()) {
       running = null;
+      branch.incarnation().effectEnds();
       // What was handled meanwhile has taken the positions before.
       lastAt = branch.journal().position() + 1;
       branch.moves();

@@ -56,6 +56,11 @@ final class Incarnation {
 
   // Guarded by the run's lock.
   private int openSagas;
+
+  /** How many of its effects run, and their fencing token. */
+  private int runningEffects;
+
+  private long token;
   private @Nullable OutcomeOrder order;
 
   /** Null until it is started. */
@@ -392,6 +397,22 @@ final class Incarnation {
       branches().forEach(Branch::abandon);
     }
     die("the node was stopped");
+  }
+
+  /**
+   * An effect begins. Returns its fencing token: that of those which still run, or else {@code newest}. They reach their target in any
+   * order, which would refuse the older token of an owner that has not changed.
+   */
+  long effectBegins(long newest) {
+    if (runningEffects++ == 0) {
+      token = newest;
+    }
+    return token;
+  }
+
+  /** No branch waits for an effect any more that has begun. */
+  void effectEnds() {
+    runningEffects--;
   }
 
   /** How many sagas its branches have begun and not ended. */
