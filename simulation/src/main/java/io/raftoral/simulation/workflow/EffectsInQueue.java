@@ -6,6 +6,8 @@ import io.raftoral.simulation.check.Invariant.Report;
 import io.raftoral.simulation.workflow.HolderModel.Moment;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.Applied;
+import io.raftoral.workflow.engine.state.BranchPath;
+import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
@@ -98,6 +100,7 @@ final class EffectsInQueue {
         case Applied.Rested rested when command.hasRest() -> sleeps(rested.info(), command.getRest());
         case Applied.Woken woken -> asleep.remove(woken.info().run());
         case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
+        case Applied.Advanced step when hearsOfCancellation(step) -> giveUp(turn -> turn.run == step.info().run());
         default -> {}
       }
     }
@@ -213,6 +216,10 @@ final class EffectsInQueue {
       question.run = run.run();
       of(Holder.NOBODY).put(turns.get(i), question);
     }
+  }
+
+  private static boolean hearsOfCancellation(Applied.Advanced step) {
+    return step.branch().equals(BranchPath.MAIN) && step.entries().stream().anyMatch(entry -> entry.outcome() instanceof Outcome.Cancelled);
   }
 
   /** Takes the turn from a run that it has kept for such a question; null if it has none, or sleeps. */

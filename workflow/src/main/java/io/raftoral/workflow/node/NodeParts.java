@@ -70,7 +70,7 @@ final class NodeParts {
 
   /**
    * A shadow's thread reads its journal up to so much later, and eight times as much if hundreds of workflows are busy. They take several
-   * steps in that time, which cost one waking of the thread instead of one each. It has caught up before a dead node's workflows move.
+   * steps in that time, which cost one waking of the thread instead of one each. That is less than the default election timeout.
    */
   private static final int SHADOW_LAG_MS = 50;
 

@@ -15,6 +15,7 @@ import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Verified;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.CommandCodec;
@@ -24,6 +25,7 @@ import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -775,6 +777,88 @@ class EffectLimitsTest extends Scenarios {
     appendUnheard(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
 
     assertThat(holding(three)).containsExactly("w2");
+  }
+
+  @Test
+  void whoeverIsCancelledWhileItSleepsLeavesTheQueueThoughItGoesOn() {
+    TestCluster three =
+        announced(
+            false,
+            type(
+                (context, _) -> {
+                  try {
+                    return context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                  } catch (WorkflowCancelledException cancelled) {
+                    return context.receive("never", String.class);
+                  }
+                }));
+    put(three, 1);
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    start(three, 2);
+    three.advance(100_000);
+
+    var _ = three.engine(1).requests().execute(new Request.Cancel("w1", "c", "enough", false));
+    three.advance(100);
+
+    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(waiting(three)).containsExactly("w2");
+  }
+
+  @Test
+  void aRunStaysAwakeWhoseCodeTakesTooLongToComeBackToItsPlace() {
+    AtomicBoolean slow = new AtomicBoolean();
+    TestCluster three =
+        cluster(
+            false,
+            1,
+            effect -> {
+              while (slow.get()) {
+                computes();
+              }
+              return effect;
+            });
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    start(three, 1);
+    three.advance(100_000);
+    slow.set(true);
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(15_000);
+    assertThat(holding(three)).isEmpty();
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    slow.set(false);
+    three.runtime.wakeAll();
+    three.advance(100_000);
+
+    slow.set(true);
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(100);
+
+    assertThat(calls).hasSize(1);
+    answer(three, "w1");
+    idle(three);
+  }
+
+  @Test
+  void aRunStaysAwakeOfWhichMoreThanAHundredBranchesWaitForPlaces() {
+    TestCluster three =
+        announced(
+            false,
+            type(
+                (context, _) -> {
+                  Callable<String> charge = () -> context.sideEffect("charge", String.class, _ -> "").withLimit(BANK).call();
+                  return context.all(Collections.nCopies(context.workflowId().equals("w1") ? 100 : 101, charge)).getFirst();
+                }));
+    put(three, 1);
+    change(three, Request.ChangeQueue.Kind.PAUSE);
+    start(three, 2);
+    three.advance(100_000);
+    assertThat(asleep(three)).isOne();
+
+    change(three, Request.ChangeQueue.Kind.RESUME);
+    three.advance(5_000);
+
+    assertThat(bank(three).begun()).isEqualTo(201);
+    idle(three);
   }
 
   @Test

@@ -2,14 +2,18 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -117,6 +121,49 @@ class EndedShadowsTest extends Scenarios {
     request(three, new Request.Start("w", 0, "w", json("\"in\""), 500, Map.of(), 0));
 
     assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(threads).hasValue(0);
+  }
+
+  @Test
+  void nothingWatchesTheTimeOfRunsThatHaveEnded() {
+    TestCluster three = cluster(0, type((_, input) -> input));
+    int before = three.runtime.alarms();
+
+    for (int run = 0; run < 50; run++) {
+      var _ = three.engine(1).requests().execute(new Request.Start("w", 0, "w" + run, json("\"in\""), 3_600_000, Map.of(), 0));
+    }
+    three.settle();
+
+    assertThat(three.describe(1, "w49").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(three.runtime.alarms() - before).isLessThan(25);
+  }
+
+  @Test
+  void aShadowThatCannotReadAfterTheEndOfItsRunEndsWithAllItsBranches() {
+    TestCluster three =
+        running(
+            1_000,
+            (context, _) -> {
+              Callable<String> waits = () -> counted(() -> context.receive("never", String.class));
+              Callable<String> reads =
+                  () -> {
+                    context.sleep(Duration.ofSeconds(3));
+                    context.sideEffect("step", String.class, _ -> "").call();
+                    return context.all(List.of(waits)).getFirst();
+                  };
+              return counted(() -> context.all(List.of(waits, reads)).getFirst());
+            });
+    three.advance(3_100);
+    var _ = three.engine(1).requests().execute(new Request.Cancel("w", "t", "enough", true));
+    three.settle();
+
+    var _ = three.digests();
+    MemoryDisk disk = three.node(2).disk;
+    for (int record = 0; record < disk.records(); record++) {
+      disk.flipBit(record, 0);
+    }
+    three.advance(2_000);
+
     assertThat(threads).hasValue(0);
   }
 

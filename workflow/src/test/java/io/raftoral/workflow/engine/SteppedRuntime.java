@@ -115,6 +115,11 @@ final class SteppedRuntime implements EngineRuntime {
     return () -> alarms.remove(alarm);
   }
 
+  /** How many tasks are scheduled. */
+  int alarms() {
+    return alarms.size();
+  }
+
   @Override
   public void background(Runnable task) {
     background.add(task);

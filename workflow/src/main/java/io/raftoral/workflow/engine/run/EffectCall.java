@@ -440,7 +440,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** Waits for a place of a queue, and runs. */
     private Outcome runInQueue(QueueEntry entry) {
       Places places = context.services().places();
-      boolean claims = branch.incarnation().host().hasKeptTurns() && !branch.journal().continuesOwn(position);
+      RunHost host = branch.incarnation().host();
+      boolean claims = host.hasKeptTurns() && !branch.journal().continuesOwn(position);
+      // Were it to sleep again, it would be late for every place that wakes it.
+      boolean late = claims && host.ageMs() > Places.LATE_CLAIM_MS;
       if (!claims && places.arePassedOn(entry)) {
         // Asking the group may go on beside that commit; a place that is there at once would be idle during it.
         branch.journal().outputCommit();
@@ -451,7 +454,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, claims, branch::wakeUp);
       try {
         branch.effects().awaits(asked);
-        handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, true);
+        handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, !late);
         branch.effects().awaits(null);
         return asked.isGiven() || branch.scope().pendingCancel() == null
             // Another process may have waited for it before.

@@ -165,7 +165,7 @@ final class Incarnation {
   void failed(Throwable unexpected) {
     LOG.error("the engine failed while it ran {} on node {}", host.info(), services.config().node(), unexpected);
     try (ShortLock _ = host.hold()) {
-      if (host.isCurrent(this) && !host.isOver()) {
+      if (mayBeBlocked()) {
         host.block(
             RunProblem.of(
                 RunProblem.Kind.ENGINE_FAILURE, "the engine failed while it ran this replica: " + unexpected));
@@ -176,13 +176,21 @@ final class Incarnation {
   /** A value of the run cannot be read here, or not be stored: the replica is built again as soon as {@code again} succeeds. */
   void lacksKey(PayloadException why, Supplier<?> again) {
     try (ShortLock _ = host.hold()) {
-      if (!host.isCurrent(this) || host.isOver()) {
+      if (!mayBeBlocked()) {
         return;
       }
       String message = why.getMessage() + "; the workflow goes on here when that is mended";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
     lookForKey(again);
+  }
+
+  /** Whether anybody needs this replica, which cannot go on. The shadow of a run that is over just ends. Needs the lock. */
+  private boolean mayBeBlocked() {
+    if (host.isCurrent(this) && host.isOver()) {
+      host.removed();
+    }
+    return host.isCurrent(this);
   }
 
   private void lookForKey(Supplier<?> again) {
@@ -438,6 +446,11 @@ final class Incarnation {
   /** Whether an effect of it would be lost or repeated if another process went on from the journals as they are. */
   boolean hasEffectUnderWay() {
     return branches().stream().anyMatch(branch -> branch.effects().isUnderWay());
+  }
+
+  /** Whether no thread has anything left to read. Threads mostly get there in the order of their paths, so the last is asked first. */
+  boolean isThrough() {
+    return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isThrough);
   }
 
   /** Whether all that its threads do is wait for something to come. */

@@ -53,6 +53,9 @@ public final class Places implements Lingering.Sender {
   /** How long a place is kept for a run that begins anew, and whose code has to come to the effect again. */
   private static final long RETURN_MS = 5_000;
 
+  /** From when on code is late that comes back to the turn of a run that was woken: half the time that a place waits for it. */
+  static final long LATE_CLAIM_MS = 5_000;
+
   /** How soon a command is sent again that was lost. */
   private static final long LOST_MS = 50;
 

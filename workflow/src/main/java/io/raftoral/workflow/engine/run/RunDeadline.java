@@ -1,9 +1,11 @@
 package io.raftoral.workflow.engine.run;
 
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.Format;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The limit of a run's time: the active node ends the run when it is over. One that has a saga open is cancelled instead, and
@@ -34,6 +36,8 @@ final class RunDeadline {
   /** The term in which this node has decided that the run ends at once. */
   private long endsInTerm = NO_TERM;
 
+  private EngineRuntime.@Nullable Cancellable next;
+
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;
     this.services = services;
@@ -54,7 +58,16 @@ final class RunDeadline {
 
   private void again(long delayMs) {
     long term = host.activeEpoch();
-    services.runtime().schedule(delayMs, () -> look(term));
+    cancel();
+    next = services.runtime().schedule(delayMs, () -> look(term));
+  }
+
+  /** Does not look again: the task would keep the replica in memory until then. */
+  void cancel() {
+    if (next != null) {
+      next.cancel();
+      next = null;
+    }
   }
 
   /** Whether a saga may be opened: not when the run is about to be ended, since it would not be undone. */

@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,9 @@ final class RunHost {
   /** Whether effects of the run had kept turns in queues when this replica began. */
   private volatile boolean keptTurns;
 
+  /** When this replica began. */
+  private final long beganNanos;
+
   private boolean over;
 
   /** Reported while no node is up that can run the type; null otherwise. */
@@ -85,6 +89,7 @@ final class RunHost {
     this.info = info;
     deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, info);
     blockage = watchdog.new Blockage(info);
+    beganNanos = services.runtime().nanoTime();
     this.head = head.main();
     revision = head.revision();
     asks = head.asks();
@@ -99,6 +104,11 @@ final class RunHost {
   /** Whether the effects at the end of its journal may have turns in queues already, which they have to claim. */
   boolean hasKeptTurns() {
     return keptTurns;
+  }
+
+  /** For how long this replica has been there: since its run began here, or was woken. */
+  long ageMs() {
+    return TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - beganNanos);
   }
 
   /** Takes the run's lock until that is closed. */
@@ -385,9 +395,7 @@ final class RunHost {
    */
   void ended() {
     try (ShortLock _ = lock.hold()) {
-      over = true;
-      leaving = null;
-      blockage.end();
+      end();
       if (current != null && (isActive() || current.hasActed())) {
         dismiss("the run is over");
       }
@@ -400,8 +408,17 @@ final class RunHost {
    * there for ever. Needs the lock.
    */
   void dismissIfThrough() {
-    if (over && current != null && current.branches().stream().allMatch(Branch::isThrough)) {
+    if (over && current != null && current.isThrough()) {
       dismiss("the run is over");
+    }
+  }
+
+  private void end() {
+    over = true;
+    leaving = null;
+    blockage.end();
+    if (deadline != null) {
+      deadline.cancel();
     }
   }
 
@@ -423,8 +440,7 @@ final class RunHost {
       if (blockage.isBlocked() || leaving != null || current != null && current.hasActed() && !current.allConfirmed()) {
         return false;
       }
-      over = true;
-      blockage.end();
+      end();
       dismiss("the run sleeps");
       return true;
     }
@@ -459,12 +475,10 @@ final class RunHost {
     }
   }
 
-  /** In the state that a snapshot brought, the run is over or gone. */
+  /** The run is over or gone, and its journal is not to be gone through. */
   void removed() {
     try (ShortLock _ = lock.hold()) {
-      over = true;
-      leaving = null;
-      blockage.end();
+      end();
       dismiss("the run is over");
     }
   }

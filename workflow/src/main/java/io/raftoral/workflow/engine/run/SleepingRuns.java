@@ -43,6 +43,9 @@ final class SleepingRuns {
   /** Of how many branches is kept what they wait for while their run sleeps. */
   static final int MAX_KEPT = 10;
 
+  /** How many effects of a run that sleeps may wait for places. Each that gets its own wakes all branches, and rewrites the list of turns. */
+  private static final int MAX_TURNS = 100;
+
   /** How soon idle threads are looked at again at the earliest, and the next part of many. */
   private static final long MIN_SWEEP_MS = 20;
 
@@ -154,6 +157,9 @@ final class SleepingRuns {
       long nowNanos = services.runtime().nanoTime();
       long untilMs = host.info().origin().deadlineMs();
       long idleNanos = Long.MAX_VALUE;
+      if (incarnation.branches().stream().filter(branch -> branch.effects().awaited() != null).count() > MAX_TURNS) {
+        return null;
+      }
       List<Long> places = new ArrayList<>();
       for (Branch branch : incarnation.branches()) {
         if (!branch.isFinished()) {

@@ -365,6 +365,7 @@ public final class Applier {
       case Outcome.Cancelled _ -> {
         if (c.branch().equals(BranchPath.MAIN)) {
           run.asks(run.asks().heard());
+          writer.giveUpTurns(run);
         }
       }
       case Outcome.EffectDone _, Outcome.Computed _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _,

@@ -303,8 +303,8 @@ final class QueueState {
     if (!ended.isEmpty()) {
       ended.forEach(this::leave);
     }
-    while (!writer.turnsOfEnded.isEmpty()) {
-      places.giveUp(writer.turnsOfEnded.removeFirst());
+    while (!writer.turnsGivenUp.isEmpty()) {
+      places.giveUp(writer.turnsGivenUp.removeFirst());
     }
   }
 

@@ -75,8 +75,8 @@ final class StateWriter extends StateReader {
   /** Runs that the present command has ended, and that were started into queues. */
   private List<EndOfQueued> endedOfQueues = new ArrayList<>();
 
-  /** The {@link KeptTurns} of runs that the present command has ended. */
-  final Deque<Long> turnsOfEnded = new ArrayDeque<>();
+  /** The {@link KeptTurns} of runs that the present command has ended or cancelled. */
+  final Deque<Long> turnsGivenUp = new ArrayDeque<>();
 
   /**
    * A run has ended that was started into a queue.
@@ -470,6 +470,12 @@ final class StateWriter extends StateReader {
     events.add(new Applied.Rested(info, wakeMs));
   }
 
+  /** The run, which was changed, does not come back to the effects whose turns it has kept. */
+  void giveUpTurns(OpenRun run) {
+    turnsGivenUp.addAll(run.turns());
+    run.turns(List.of());
+  }
+
   /**
    * The run, which was changed, is over. One that sleeps need not hear of it.
    *
@@ -482,8 +488,7 @@ final class StateWriter extends StateReader {
       run.wake();
       meta = meta.more(0, 0, -1);
     }
-    turnsOfEnded.addAll(run.turns());
-    run.turns(List.of());
+    giveUpTurns(run);
     put(keys.head(info.slot(), info.run()), Stored.head(run.end(status, clockMs(), release)));
     uncache(run);
     meta = meta.more(-1, 1, 0);
