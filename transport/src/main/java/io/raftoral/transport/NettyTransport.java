@@ -230,25 +230,21 @@ public final class NettyTransport implements Transport, AutoCloseable {
    * @throws TransportException if {@code id} is no member's
    */
   public RequestChannel requestChannel(long id) {
-    NodeContext node = running();
-    PeerAddress peer = node.peers.get(id);
-    if (peer == null) {
+    RequestChannel channel = running().requestChannel(id);
+    if (channel == null) {
       throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + id + " is no member");
     }
-    PeerLink link = node.links.get(id);
-    PeerAddressResolver resolver = link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
-    return node.requestChannels.computeIfAbsent(
-        id,
-        ignored ->
-            new NettyRequestChannel(
-                node.loop,
-                node.channels,
-                () -> {},
-                resolver,
-                config.cluster(),
-                config.node(),
-                config.security(),
-                config.limits()));
+    return channel;
+  }
+
+  /**
+   * From now on the {@linkplain #requestChannel channel} to a member is connected as soon as that is reached, and not when it is first
+   * used: whoever has to ask a new leader does not wait for a handshake.
+   */
+  public void connectAhead() {
+    NodeContext node = running();
+    node.connectsAhead = true;
+    node.loop.execute(() -> node.links.values().forEach(PeerLink::connectAhead));
   }
 
   /** Replaces the members: links to new ones are opened, links to others are closed. */

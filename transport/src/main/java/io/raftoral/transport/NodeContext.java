@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the connections of one node share between start and close, and who is connected: bounds the connections that have not
@@ -61,6 +62,9 @@ final class NodeContext {
 
   final Map<Long, NettyRequestChannel> requestChannels = new ConcurrentHashMap<>();
 
+  /** Whether these are connected before they are used. */
+  volatile boolean connectsAhead;
+
   /** What the others are told about this node. */
   volatile NodeCondition condition = NodeCondition.SILENT;
 
@@ -95,6 +99,19 @@ final class NodeContext {
     this.wallClock = wallClock;
     this.peers = config.peers();
     this.requestMemory = new Semaphore(config.limits().requests().memoryBytes());
+  }
+
+  /** The channel by which this node asks a member; null if there is no such member. */
+  @Nullable NettyRequestChannel requestChannel(long id) {
+    PeerAddress peer = peers.get(id);
+    if (peer == null) {
+      return null;
+    }
+    PeerLink link = links.get(id);
+    PeerAddressResolver resolver = link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
+    return requestChannels.computeIfAbsent(
+        id,
+        _ -> new NettyRequestChannel(loop, channels, () -> {}, resolver, config.cluster(), config.node(), config.security(), config.limits()));
   }
 
   /** A connection was accepted. If too many have not said who they are, the one that was silent longest must go. */

@@ -319,6 +319,17 @@ final class PeerLink extends DialedLink {
           "{}: connected to {} at {}, since it does not answer at {}: correct the list of peers",
           node.config.node(), address.name(), correction, resolver);
     }
+    if (stays) {
+      loop.execute(this::connectAhead);
+    }
+  }
+
+  /** See {@link NettyTransport#connectAhead}. On the event loop. */
+  void connectAhead() {
+    NettyRequestChannel channel = node.connectsAhead && ready && !isOver() ? node.requestChannel(id) : null;
+    if (channel != null) {
+      channel.dial();
+    }
   }
 
   @Override

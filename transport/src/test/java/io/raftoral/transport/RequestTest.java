@@ -345,6 +345,25 @@ class RequestTest {
     assertFailed(failing(nodes.get(0)), Reason.CLOSED, false);
   }
 
+  @Test
+  void aNodeThatConnectsAheadHasItsChannelsBeforeItAsks() {
+    List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
+    open.addAll(nodes);
+    TestNode asker = nodes.getFirst();
+
+    asker.transport.connectAhead();
+    await().until(() -> nodes.getLast().transport.stats().clients() == 1);
+
+    TestNode later = TestNode.start(3, UnaryOperator.identity());
+    open.add(later);
+    List<TestNode> all = List.of(asker, nodes.getLast(), later);
+    all.forEach(node -> node.transport.updatePeers(TestNode.peers(all)));
+    await().until(() -> later.transport.stats().clients() == 1);
+
+    assertThat(asker.transport.requestChannel(3).request(new byte[9], LONG).join()).hasSize(9);
+    assertThat(all).extracting(node -> node.transport.stats().clients()).containsExactly(0, 1, 1);
+  }
+
   private static CompletableFuture<byte[]> failing(TestNode node) {
     return node.transport.requestChannel(2).request(new byte[1], LONG);
   }

@@ -193,6 +193,9 @@ final class NodeParts {
               maxWaits,
               engine.latencies());
       transport.start(driver, server);
+      if (settings.owners().equals(Owners.EVERY_NODE)) {
+        transport.connectAhead();
+      }
       members.listensOn(transport.localAddress().getPort());
       MembershipRefresher refresher = new MembershipRefresher(settings, listener, members, transport, engine, server, requestThreads);
       refresher.follow();
