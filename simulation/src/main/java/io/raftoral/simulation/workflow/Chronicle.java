@@ -12,9 +12,11 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ final class Chronicle {
   private final Map<Long, String> ids = new HashMap<>();
   private final Map<String, Long> begun = new HashMap<>();
   private final TreeMap<String, List<Ending>> endings = new TreeMap<>();
+  private final Set<Long> continuing = new HashSet<>();
   private final List<Long> fresh = new ArrayList<>();
   private long clockMs;
   private long applied;
@@ -105,6 +108,9 @@ final class Chronicle {
       RunEnd end = engine.waits().end(id).getNow(null);
       if (end != null && end.run() == run) {
         endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished));
+        if (Objects.requireNonNull(engine.views().describe(id)).previous() != 0) {
+          continuing.add(run);
+        }
       }
     }
     fresh.clear();
@@ -134,6 +140,11 @@ final class Chronicle {
   /** The newest run of an id that has begun on any node, 0 if none has. */
   long newestBegun(String id) {
     return begun.getOrDefault(id, 0L);
+  }
+
+  /** Whether a run that has ended was begun by a start, and not by a restart or by the run before it. */
+  boolean wasStarted(String id, long run) {
+    return !continuing.contains(run) && endings.getOrDefault(id, List.of()).stream().anyMatch(ending -> ending.end().run() == run);
   }
 
   /** Whether a run was removed from any node. */

@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.util.List;
+import java.util.TreeMap;
 
 /**
  * Tells a {@link QueueModel} of each queue what the log does to it.
@@ -24,6 +25,9 @@ import java.util.List;
  * applies an entry must count as the models do, and all others must have its state (I5).
  */
 final class QueueWatch {
+  /** A leader is far behind that has not applied what another node has applied so long ago. */
+  private static final long FAR_BEHIND_MS = 500;
+
   private final WorkflowCluster cluster;
   private final boolean timely;
   private final QueueModel ofRuns;
@@ -40,8 +44,11 @@ final class QueueWatch {
   private long clockMs;
   private long term;
 
-  /** When the first entry of that term was applied. */
+  /** When the first entry of that term was applied, or its leader was last far behind with applying: it acts on what it has applied. */
   private long ledMs;
+
+  /** What another node has applied and the leader has not, by index: since when. */
+  private final TreeMap<Long, Long> aheadOfLeader = new TreeMap<>();
 
   /**
    * Before anything is applied.
@@ -68,10 +75,14 @@ final class QueueWatch {
   }
 
   /** A node is about to apply entries. */
-  void applying(List<Committed> entries) {
+  void applying(int node, List<Committed> entries) {
+    if (!aheadOfLeader.isEmpty() && cluster.nowMs() - aheadOfLeader.firstEntry().getValue() > FAR_BEHIND_MS) {
+      ledMs = cluster.nowMs();
+    }
     for (Committed entry : entries) {
       if (entry.index() > lastRead) {
         lastRead = entry.index();
+        aheadOfLeader.put(lastRead, cluster.nowMs());
         if (entry.term() > term) {
           term = entry.term();
           ledMs = cluster.nowMs();
@@ -80,6 +91,9 @@ final class QueueWatch {
           commands.commands().forEach(this::apply);
         }
       }
+    }
+    if (node == cluster.leaderOf(term)) {
+      aheadOfLeader.headMap(entries.getLast().index(), true).clear();
     }
   }
 

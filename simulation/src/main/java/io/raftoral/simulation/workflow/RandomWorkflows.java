@@ -457,7 +457,7 @@ public final class RandomWorkflows implements EngineSetup {
     chronicle.applying(entries);
     upgrade.applying(node, entries);
     if (queueWatch != null) {
-      queueWatch.applying(entries);
+      queueWatch.applying(node, entries);
     }
     appliedTerm.put(node, entries.getLast().term());
   }

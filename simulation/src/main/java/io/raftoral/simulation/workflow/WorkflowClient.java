@@ -400,6 +400,10 @@ final class WorkflowClient {
       marks.hit(requests == null ? Mark.CHILD_FINISHED : Mark.WORKFLOW_FINISHED);
       cluster.traceWorkflow(
           0, id + " of version " + run.summary().version() + " has ended: " + end.status() + " " + end.result());
+      if (chronicle.isRemoved(lives.origin().run()) && chronicle.wasStarted(id, end.run())) {
+        // The id was free before the restart came, and an earlier request to start came through: nothing was taken over.
+        lives.restart(lives.origin().run(), 0);
+      }
       String wrong = wrong(run);
       if (wrong != null) {
         cluster.violated(Invariant.I9_JOURNAL, node, "a run of " + id + " that its program can have", wrong);
