@@ -111,7 +111,7 @@ final class NodeContext {
     PeerAddressResolver resolver = link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
     return requestChannels.computeIfAbsent(
         id,
-        _ -> new NettyRequestChannel(loop, channels, () -> {}, resolver, config.cluster(), config.node(), config.security(), config.limits()));
+        any -> new NettyRequestChannel(loop, channels, () -> {}, resolver, config.cluster(), config.node(), config.security(), config.limits()));
   }
 
   /** A connection was accepted. If too many have not said who they are, the one that was silent longest must go. */
