@@ -73,6 +73,19 @@ task('A failed run is restarted where the overview shows it', async page => {
 });
 
 task(
+  'An answer that comes after the end of its run is said to be not sent',
+  async page => {
+    const ended = { status: 409, code: 'RUN_ENDED', title: 'Run ended', detail: 'it was terminated', retryable: false };
+    await page.route(/signals\/decision/, route => route.fulfill({ status: 409, contentType: 'application/problem+json', json: ended }), { times: 1 });
+    const answer = page.getByRole('group', { name: 'Answer with signal decision' });
+    await answer.getByLabel('by').fill('Mia');
+    await answer.getByRole('button', { name: 'approved: no' }).click();
+    await page.locator('.announcement.shown', { hasText: 'Not sent, as the run has ended: decision' }).waitFor();
+  },
+  '#/run/order-42',
+);
+
+task(
   'What a run waits for is answered where it says so',
   async page => {
     const answer = page.getByRole('group', { name: 'Answer with signal decision' });

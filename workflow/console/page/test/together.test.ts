@@ -68,21 +68,21 @@ async function together(id: string, prepare: (page: Page, person: string) => Pro
     pages.map(async (page, i) => {
       await page.evaluate(hash => (location.hash = hash), '#/run/' + id);
       await page.getByRole('heading', { name: id }).waitFor();
+      await page.locator('.announcement.shown').waitFor({ state: 'detached' });
       return prepare(page, PEOPLE[i]!);
     }),
   );
-  await Promise.all(buttons.map(button => button.click()));
-  const late: string[] = [];
-  for (const [i, page] of pages.entries()) {
-    const meanwhile = page.getByRole('region', { name: 'Meanwhile' });
-    const done = page.locator('.announcement.shown');
-    await Promise.race([meanwhile.waitFor(), done.waitFor()]);
-    if (await meanwhile.isVisible()) {
-      late.push(PEOPLE[i]!);
-      await meanwhile.getByRole('button', { name: 'See it as it stands' }).click();
-    }
-  }
-  return late;
+  const refused = await Promise.all(pages.map((page, i) => isRefused(page, buttons[i]!)));
+  return PEOPLE.filter((_, i) => refused[i]);
+}
+
+/** Clicks, and looks at once: an announcement is gone after some seconds, and so are the buttons of a run that has ended. */
+async function isRefused(page: Page, button: Locator): Promise<boolean> {
+  const done = page.locator('.announcement.shown');
+  await button.click();
+  const leave = page.getByRole('region', { name: 'Meanwhile' }).getByRole('button', { name: 'See it as it stands' });
+  await leave.or(done).first().waitFor();
+  return (await leave.evaluateAll(found => found.map(each => (each as HTMLElement).click()).length)) > 0;
 }
 
 /** Opens a dialog and waits until it says what it would do, so that nobody confirms something else than he has read. */

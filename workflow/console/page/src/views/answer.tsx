@@ -76,6 +76,10 @@ function Choices({
     } catch (thrown) {
       const found = problemOf(thrown);
       setProblem(found);
+      if (found.code === 'RUN_ENDED') {
+        // These buttons go with the run, and what they say with them.
+        announce('Not sent, as the run has ended: ' + name);
+      }
       if (!found.unsure) {
         key.current = newKey();
       }
