@@ -7,7 +7,7 @@
 
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-parent</artifactId>
-  <version>0.2.0</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Raftoral for Java</name>
   <description>Workflows that survive the machines they run on: Raft, hot shadowing, no database.</description>
@@ -146,6 +146,19 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>no-snapshots</id>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules><requireReleaseDeps><failWhenParentIsSnapshot>true</failWhenParentIsSnapshot></requireReleaseDeps></rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>
@@ -486,7 +499,6 @@
                 <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
                 <requireJavaVersion><version>[17,)</version></requireJavaVersion>
                 <requirePluginVersions/>
-                <requireReleaseDeps><failWhenParentIsSnapshot>true</failWhenParentIsSnapshot></requireReleaseDeps>
                 <dependencyConvergence/>
                 <banDuplicatePomDependencyVersions/>
                 <bannedDependencies>

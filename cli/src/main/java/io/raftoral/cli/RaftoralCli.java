@@ -109,7 +109,7 @@ public final class RaftoralCli {
 
   /** Where the version comes from: the jar's manifest, or the build's own number for classes in a directory. */
   static final class Version implements CommandLine.IVersionProvider {
-    private static final String UNPACKAGED = "0.2.0";
+    private static final String UNPACKAGED = "0.4.0-SNAPSHOT";
 
     @Override
     public String[] getVersion() {
