@@ -23,8 +23,11 @@ public final class Format {
   /** Release 0.3.0: workflows may have owners. */
   public static final int THIRD = 3;
 
+  /** Release 0.4.0. Commands that need this format have version 5. */
+  public static final int FOURTH = 4;
+
   /** The newest that this release knows. */
-  public static final int NEWEST = THIRD;
+  public static final int NEWEST = FOURTH;
 
   /**
    * Nodes announce their newest format among their workflow types, since release 0.1.0 replicates nothing else of an

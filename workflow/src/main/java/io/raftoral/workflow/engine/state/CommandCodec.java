@@ -24,7 +24,7 @@ import java.util.List;
  */
 public final class CommandCodec {
   /** The newest version of commands that this release applies. */
-  static final int APPLIER_VERSION = 4;
+  static final int APPLIER_VERSION = 5;
 
   private CommandCodec() {}
 
