@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param openRuns how many runs have not ended
  * @param blockedRuns how many runs cannot go on here
  * @param stuckRuns how many runs have a thread here that does not come out of the workflow's code
+ * @param problems conditions that currently limit the node; empty if there are none
  */
 public record NodeHealth(
     @Nullable String failure,
@@ -25,4 +27,30 @@ public record NodeHealth(
     long applyLag,
     long openRuns,
     long blockedRuns,
-    long stuckRuns) {}
+    long stuckRuns,
+    List<NodeProblem> problems) {
+  /** Copies the list. */
+  public NodeHealth {
+    problems = List.copyOf(problems);
+  }
+
+  /** The health of a node that reports no problems. */
+  public NodeHealth(
+      @Nullable String failure,
+      @Nullable String leader,
+      boolean leads,
+      long term,
+      boolean caughtUp,
+      long appliedIndex,
+      long applyLag,
+      long openRuns,
+      long blockedRuns,
+      long stuckRuns) {
+    this(failure, leader, leads, term, caughtUp, appliedIndex, applyLag, openRuns, blockedRuns, stuckRuns, List.of());
+  }
+
+  /** Whether the node has neither stopped nor a problem that prevents it from executing workflows. Quorum is not considered. */
+  public boolean available() {
+    return failure == null && problems.stream().noneMatch(problem -> problem.severity() == NodeProblem.Severity.UNAVAILABLE);
+  }
+}

@@ -75,6 +75,7 @@ public final class WorkflowEngine implements StateMachine {
   private final LatencyRecorder.All latencies = new LatencyRecorder.All();
 
   private final Leadership leadership;
+  private final HealthChecks healthChecks = new HealthChecks();
 
   /** Null until the driver has opened the group. */
   private volatile @Nullable Moving moving;
@@ -214,6 +215,11 @@ public final class WorkflowEngine implements StateMachine {
   /** What this node has applied, to look at. */
   public EngineViews views() {
     return views;
+  }
+
+  /** Where components report conditions that limit this node. */
+  public HealthChecks healthChecks() {
+    return healthChecks;
   }
 
   /** Where listeners for durations are registered. */

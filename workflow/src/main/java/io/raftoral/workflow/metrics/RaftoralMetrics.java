@@ -12,6 +12,7 @@ import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.engine.HealthChecks;
 import io.raftoral.workflow.node.Measured;
 import io.raftoral.workflow.node.Measurements;
 import java.time.Duration;
@@ -123,6 +124,7 @@ public final class RaftoralMetrics implements MeterBinder {
     certificate(binding);
     transport(binding);
     engine(binding);
+    last.healthChecks().forEach(check -> healthCheck(binding, check));
     Timers timers = new Timers(registry, binding.common, queue -> queue(binding, queue));
     node.latencies().tell(registry, timers);
     last.queues().keySet().forEach(timers::queueSeen);
@@ -307,6 +309,13 @@ public final class RaftoralMetrics implements MeterBinder {
     to.gauge(
         "raftoral.clock.ahead", "seconds", "How far the time of workflows is ahead of real time", Tags.empty(),
         Measurements::timeAheadSeconds);
+  }
+
+  private static void healthCheck(Binding to, HealthChecks.CheckResult check) {
+    to.gauge(
+        "raftoral.health.problem", "", "1 while the node has a problem of this kind",
+        Tags.of("kind", check.kind(), "severity", check.severity().name().toLowerCase(Locale.ROOT)),
+        now -> now.healthChecks().stream().anyMatch(result -> result.kind().equals(check.kind()) && result.message() != null) ? 1 : 0);
   }
 
   private static void certificate(Binding to) {

@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.Message;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.NettyTransport;
+import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunReplica;
@@ -332,7 +333,8 @@ final class EngineReplica implements Replica {
 
   /** What an operator should know of this node. */
   List<String> warnings() {
-    return Stream.of(disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), log())
+    List<String> problems = engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
+    return Stream.of(problems, disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), log())
         .flatMap(List::stream)
         .toList();
   }

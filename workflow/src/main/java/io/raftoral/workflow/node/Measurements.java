@@ -7,6 +7,7 @@ import io.raftoral.transport.NodeCondition;
 import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.engine.EngineStatus;
+import io.raftoral.workflow.engine.HealthChecks;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import java.util.List;
 import java.util.Locale;
@@ -30,6 +31,7 @@ import java.util.stream.Stream;
  * @param certificateSeconds for how long this node's certificate is valid; NaN if it has none
  * @param queues in which runs wait, by name
  * @param warnings how many things an operator should see to, as {@code raftoral cluster status} says
+ * @param healthChecks the result of every health check
  */
 public record Measurements(
     String cluster,
@@ -50,7 +52,8 @@ public record Measurements(
     double timeAheadSeconds,
     double certificateSeconds,
     Map<String, QueueDescription> queues,
-    int warnings) {
+    int warnings,
+    List<HealthChecks.CheckResult> healthChecks) {
   /** Every cause that a refusal may have. */
   public static List<String> refusals() {
     return Stream.of(Refusal.values()).map(Measurements::cause).toList();

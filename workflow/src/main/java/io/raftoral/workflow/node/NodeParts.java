@@ -238,7 +238,8 @@ final class NodeParts {
         clock.groupAheadSeconds(),
         certificates.leftSeconds(),
         engine.views().queues().stream().collect(Collectors.toMap(QueueDescription::name, queue -> queue)),
-        replica.warnings().size());
+        replica.warnings().size(),
+        engine.healthChecks().results());
   }
 
   /** The port that was really bound. */

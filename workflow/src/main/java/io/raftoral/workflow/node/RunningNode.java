@@ -207,7 +207,8 @@ final class RunningNode implements RaftoralNode, Measured {
         Math.max(0, committed - engine.appliedIndex()),
         engine.openRuns(),
         engine.blockedRuns(),
-        engine.stuckRuns());
+        engine.stuckRuns(),
+        parts.engine.healthChecks().problems());
   }
 
   /** The commit index as the loop said last; it is asked anew, and not waited for but the first time. */

@@ -2,11 +2,17 @@ package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.NodeHealth;
 import io.raftoral.workflow.RaftoralNode;
+import java.util.Map;
+import java.util.TreeMap;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 
-/** Shows the node in {@code /actuator/health}; down only if it has stopped by itself. */
+/** Shows the node in {@code /actuator/health}: down if it cannot execute workflows, degraded if it has any other problem. */
 final class RaftoralHealthIndicator extends AbstractHealthIndicator {
+  /** Boot ignores a status that it does not know when it aggregates, so the application as a whole stays up. */
+  private static final Status DEGRADED = new Status("DEGRADED");
+
   private final RaftoralNode node;
 
   RaftoralHealthIndicator(RaftoralNode node) {
@@ -19,10 +25,14 @@ final class RaftoralHealthIndicator extends AbstractHealthIndicator {
     NodeHealth health = node.health();
     String failure = health.failure();
     String leader = health.leader();
-    if (failure == null) {
-      builder.up();
-    } else {
-      builder.down().withDetail("failure", failure);
+    builder.status(!health.available() ? Status.DOWN : health.problems().isEmpty() ? Status.UP : DEGRADED);
+    if (failure != null) {
+      builder.withDetail("failure", failure);
+    }
+    if (!health.problems().isEmpty()) {
+      Map<String, String> problems = new TreeMap<>();
+      health.problems().forEach(problem -> problems.put(problem.kind(), problem.message()));
+      builder.withDetail("problems", problems);
     }
     builder
         .withDetail("role", health.leads() ? "leader" : "follower")
