@@ -88,6 +88,7 @@ public final class WorkflowEngine implements StateMachine {
   private volatile long openRuns;
   private volatile long endedRuns;
   private volatile long asleepRuns;
+  private volatile String clusterId = "";
   private volatile Roster roster = Roster.NONE;
   private volatile ConfState configuration = ConfState.EMPTY;
 
@@ -243,6 +244,11 @@ public final class WorkflowEngine implements StateMachine {
   /** Names and addresses of the nodes, as this node has applied them; revision 0 if they never changed. */
   public Roster roster() {
     return roster;
+  }
+
+  /** The cluster's random ID as applied on this node; empty until the first leader has assigned it. */
+  public String clusterId() {
+    return clusterId;
   }
 
   /** From now on {@code task} is run whenever the roster has changed, on the apply thread. It must be quick. */
@@ -494,6 +500,7 @@ public final class WorkflowEngine implements StateMachine {
     openRuns = applier.meta().openRuns();
     endedRuns = applier.meta().endedRuns();
     asleepRuns = applier.meta().asleepRuns();
+    clusterId = applier.meta().clusterId();
     waits.appliedUpTo(appliedIndex);
     requests.appliedUpTo(appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
   }

@@ -294,6 +294,11 @@ final class EngineReplica implements Replica {
   }
 
   @Override
+  public String clusterId() {
+    return engine.clusterId();
+  }
+
+  @Override
   public StateImage.Digest digest() {
     return engine.stateDigest();
   }

@@ -190,7 +190,7 @@ final class OtherNodes {
                     deadline,
                     answer -> answer instanceof Answer.Node node ? node.status() : null,
                     OtherNodes::unreachable))
-        .thenApply(nodes -> new ClusterStatus(members.cluster(), nodes));
+        .thenApply(nodes -> new ClusterStatus(members.cluster(), nodes, replica.clusterId()));
   }
 
   private static NodeStatus unreachable(Members.Member member) {

@@ -81,6 +81,11 @@ interface Replica {
   /** The state as it is applied here, held still. */
   SnapshotView view();
 
+  /** The cluster's random ID; empty if this node does not know it yet. */
+  default String clusterId() {
+    return "";
+  }
+
   /** Digests the whole state as it is applied here. Reads the disk, for long. */
   StateImage.Digest digest();
 

@@ -227,13 +227,14 @@ final class ClusterCodec {
   }
 
   static ClientProto.ClusterStatus encode(ClusterStatus status) {
-    ClientProto.ClusterStatus.Builder out = ClientProto.ClusterStatus.newBuilder().setCluster(status.cluster());
+    ClientProto.ClusterStatus.Builder out =
+        ClientProto.ClusterStatus.newBuilder().setCluster(status.cluster()).setClusterId(status.clusterId());
     status.nodes().forEach(node -> out.addNodes(encode(node)));
     return out.build();
   }
 
   static ClusterStatus decode(ClientProto.ClusterStatus in) {
-    return new ClusterStatus(in.getCluster(), in.getNodesList().stream().map(ClusterCodec::decode).toList());
+    return new ClusterStatus(in.getCluster(), in.getNodesList().stream().map(ClusterCodec::decode).toList(), in.getClusterId());
   }
 
   static int seconds(ClientProto.AskStatistics in) throws InvalidProtocolBufferException {

@@ -257,7 +257,7 @@ class ClientCodecTest {
                     new Roster.Node(3, "n3", "127.0.0.1:7103", Roster.Standing.LEARNER))),
             Map.of("n1", 1L, "n2", 2L),
             "backup-1"),
-        new Answer.Cluster(new ClusterStatus("c", List.of(NODE, LOST))),
+        new Answer.Cluster(new ClusterStatus("c", List.of(NODE, LOST), "9f3c")),
         new Answer.Node(NODE));
   }
 

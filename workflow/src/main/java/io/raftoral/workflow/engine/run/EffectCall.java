@@ -662,7 +662,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         work.run();
       }
       branch.effects().end();
-      if (running.timedOut()) {
+      // Reporting a timeout for a transaction that has committed would hide its rows from the workflow.
+      if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
         return new Ran<>(running.wasLeft() ? null : value.get(), overdue.get(), true, running.cancelled());
       }
       return running.wasLeft()

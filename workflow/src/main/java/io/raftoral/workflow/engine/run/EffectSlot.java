@@ -77,6 +77,12 @@ final class EffectSlot {
 
     private boolean returned;
 
+    /** By how long an interrupt may be deferred while the body commits a transaction; null if no commit is in flight. */
+    private @Nullable Long commitGraceMs;
+
+    private boolean interruptDeferred;
+    private boolean committed;
+
     private RunningEffect(
         String name,
         boolean cancellable,
@@ -110,6 +116,11 @@ final class EffectSlot {
     /** Whether its time was over. */
     boolean timedOut() {
       return timedOut;
+    }
+
+    /** Whether the body has committed a transaction while the workflow was still waiting for it. */
+    boolean committedInTime() {
+      return committed && !left;
     }
 
     /** Whether it was interrupted because its branch is to end. */
@@ -350,8 +361,7 @@ final class EffectSlot {
     try (ShortLock _ = host.hold()) {
       if (running == late && !late.timedOut) {
         late.timedOut = true;
-        interrupt(late);
-        leaveLater(late, LISTEN_MS);
+        stop(late);
       }
     }
   }
@@ -361,8 +371,45 @@ final class EffectSlot {
     try (ShortLock _ = host.hold()) {
       if (running != null && running.cancellable && !running.cancelled && branch.scope().pendingCancel() != null) {
         running.cancelled = true;
-        interrupt(running);
-        leaveLater(running, LISTEN_MS);
+        stop(running);
+      }
+    }
+  }
+
+  /** Interrupts an effect and abandons it if it does not return. A commit in flight defers both. */
+  private void stop(RunningEffect effect) {
+    if (effect.commitGraceMs == null) {
+      interrupt(effect);
+      leaveLater(effect, LISTEN_MS);
+    } else if (!effect.interruptDeferred) {
+      effect.interruptDeferred = true;
+      services.runtime().schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));
+    }
+  }
+
+  /** Implements {@link ReportedProgress#beginCommit} for the attempt that owns {@code progress}. Any thread. */
+  boolean beginCommit(ReportedProgress progress, long graceMs) {
+    try (ShortLock _ = host.hold()) {
+      if (running == null || running.progress != progress || running.left) {
+        return false;
+      }
+      running.commitGraceMs = graceMs;
+      return true;
+    }
+  }
+
+  /** Implements {@link ReportedProgress#endCommit} for the attempt that owns {@code progress}. Any thread. */
+  void endCommit(ReportedProgress progress, boolean committed) {
+    try (ShortLock _ = host.hold()) {
+      RunningEffect effect = running;
+      if (effect == null || effect.progress != progress) {
+        return;
+      }
+      effect.committed |= committed;
+      effect.commitGraceMs = null;
+      if (effect.interruptDeferred && !effect.returned) {
+        effect.interruptDeferred = false;
+        stop(effect);
       }
     }
   }
@@ -375,6 +422,11 @@ final class EffectSlot {
   private void leave(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
       if (running != effect || effect.returned || !host.isCurrent(branch.incarnation())) {
+        return;
+      }
+      if (effect.commitGraceMs != null) {
+        // The body ignored the interrupt and has started to commit since.
+        stop(effect);
         return;
       }
       String id = host.info().workflowId();

@@ -5,11 +5,13 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.base.CommitGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,7 +20,7 @@ import org.slf4j.Logger;
  * What an effect in flight reports. It is replicated beside the journal, not in it: no workflow sees it, only a later
  * attempt of the same effect.
  */
-final class ReportedProgress implements EffectProgress {
+final class ReportedProgress implements EffectProgress, CommitGuard {
   /** How long reports gather before the latest of them is sent, in milliseconds. */
   static final long GATHER_MS = 100;
 
@@ -161,6 +163,16 @@ final class ReportedProgress implements EffectProgress {
       return Optional.empty();
     }
     return Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, opened));
+  }
+
+  @Override
+  public boolean beginCommit(Duration grace) {
+    return branch.effects().beginCommit(this, RunContext.saturatedMs(grace));
+  }
+
+  @Override
+  public void endCommit(boolean committed) {
+    branch.effects().endCommit(this, committed);
   }
 
   /** Calls {@code late} if nothing is reported for {@code silenceMs}. */
