@@ -39,6 +39,7 @@
     <module>proto</module>
     <module>transport</module>
     <module>storage</module>
+    <module>server</module>
     <module>workflow/client</module>
     <module>workflow</module>
     <module>workflow/console</module>
@@ -284,6 +285,7 @@
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId><version>${project.version}</version></dependency>

@@ -12,6 +12,7 @@
   <name>Raftoral :: storage</name>
   <description>RocksDB log and state stores, and their in-memory twins.</description>
   <properties>
+    <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.storage</module.name>
     <!-- Most wait for disks or for other nodes. -->
     <tests.at-once>3</tests.at-once>

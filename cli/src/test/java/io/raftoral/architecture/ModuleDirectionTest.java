@@ -44,7 +44,7 @@ class ModuleDirectionTest {
 
   @Test
   void allModulesAreSeen() {
-    for (String module : List.of("raft", "proto", "transport", "storage", "workflow", "console", "transactions", "agents", "langchain4j", "spring", "simulation", "benchmarks", "examples", "cli")) {
+    for (String module : List.of("raft", "proto", "transport", "storage", "node", "workflow", "console", "transactions", "agents", "langchain4j", "spring", "simulation", "benchmarks", "examples", "cli")) {
       assertThat(production.containPackage("io.raftoral." + module)).as("classes of module %s", module).isTrue();
     }
   }
@@ -58,6 +58,7 @@ class ModuleDirectionTest {
         .layer("log").definedBy("io.raftoral.proto.log..")
         .layer("transport").definedBy("io.raftoral.transport..")
         .layer("storage").definedBy("io.raftoral.storage..")
+        .layer("node").definedBy("io.raftoral.node..")
         .layer("workflow").definedBy("io.raftoral.workflow..")
         .layer("console").definedBy("io.raftoral.console..")
         .layer("transactions").definedBy("io.raftoral.transactions..")
@@ -73,7 +74,8 @@ class ModuleDirectionTest {
         .whereLayer("log").mayNotAccessAnyLayer()
         .whereLayer("transport").mayOnlyAccessLayers("log", "raft", "proto")
         .whereLayer("storage").mayOnlyAccessLayers("log", "raft", "proto")
-        .whereLayer("workflow").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage")
+        .whereLayer("node").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage")
+        .whereLayer("workflow").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "node")
         .whereLayer("console").mayOnlyAccessLayers("log", "transport", "workflow")
         .whereLayer("simulation").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "workflow")
         .whereLayer("transactions").mayOnlyAccessLayers("workflow")
@@ -119,7 +121,8 @@ class ModuleDirectionTest {
   void nodesLogWithoutWaiting() {
     noClasses()
         .that().resideInAnyPackage(
-            "io.raftoral.transport..", "io.raftoral.storage..", "io.raftoral.workflow..", "io.raftoral.console..")
+            "io.raftoral.transport..", "io.raftoral.storage..", "io.raftoral.node..", "io.raftoral.workflow..",
+            "io.raftoral.console..")
         .and().resideOutsideOfPackages("io.raftoral.workflow.annotated..", "io.raftoral.workflow.weave..")
         .and().doNotHaveSimpleName("WorkflowLog")
         .and().doNotHaveSimpleName("Router")

@@ -131,8 +131,8 @@ public final class LogRecords {
     batch.write(VERSION);
     batch.write(
         switch (entry) {
-          case Entry.Normal _ -> NORMAL;
-          case Entry.Membership _ -> MEMBERSHIP;
+          case Entry.Normal ignored -> NORMAL;
+          case Entry.Membership ignored -> MEMBERSHIP;
         });
     batch.write(entry.term());
     batch.write(payload);

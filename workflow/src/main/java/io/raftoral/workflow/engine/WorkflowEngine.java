@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -41,7 +42,6 @@ import io.raftoral.workflow.engine.state.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.workflow.Backup;
@@ -136,8 +137,8 @@ final class Backups implements AutoCloseable {
   }
 
   /** Which node to ask for a part of {@code view}; null if that is this node, or none. */
-  Members.@Nullable Member elsewhere(String view) {
-    for (Members.Member member : members.all()) {
+  @Nullable ClusterMember elsewhere(String view) {
+    for (ClusterMember member : members.all()) {
       if (!members.isSelf(member) && view.startsWith(member.id() + "/")) {
         return member;
       }
@@ -146,7 +147,7 @@ final class Backups implements AutoCloseable {
   }
 
   /** Asks the node that holds the view. If it does not answer, the backup is gone. */
-  CompletableFuture<Answer> ask(Members.Member holder, Request.TakeBackup asked, Deadline deadline) {
+  CompletableFuture<Answer> ask(ClusterMember holder, Request.TakeBackup asked, Deadline deadline) {
     return members.ask(holder.id(), asked, deadline.leftMs() * 3 / 4).exceptionally(failure -> gone());
   }
 

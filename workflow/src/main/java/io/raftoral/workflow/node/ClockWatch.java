@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterMember;
+import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -110,7 +112,7 @@ final class EngineReplica implements Replica {
   @Override
   public CompletableFuture<Answer> execute(Request.Command command) {
     if (command instanceof Request.ChangeMember change) {
-      return changes.change(change).thenApply(_ -> new Answer.Accepted());
+      return MembershipRequests.execute(changes, change);
     }
     if (command instanceof Request.ChangeSchedule && !engine.ownership().owners().types().isEmpty()) {
       // Another node may have created it, and told its client so before this one has applied that.
@@ -311,7 +313,7 @@ final class EngineReplica implements Replica {
   }
 
   private NodeStatus status(Status raft, EngineStatus engineStatus, StateImage.Digest digest) {
-    Members.Member self = members.self();
+    ClusterMember self = members.self();
     return new NodeStatus(
         self.name(),
         self.address().toString(),

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.ClusterStatus;
@@ -193,7 +194,7 @@ final class OtherNodes {
         .thenApply(nodes -> new ClusterStatus(members.cluster(), nodes, replica.clusterId()));
   }
 
-  private static NodeStatus unreachable(Members.Member member) {
+  private static NodeStatus unreachable(ClusterMember member) {
     return new NodeStatus(
         member.name(), member.address().toString(), false, "", 0, null, false, 0, 0, 0, "", 0, 0);
   }
@@ -210,11 +211,11 @@ final class OtherNodes {
       Request question,
       Deadline deadline,
       Function<Answer, @Nullable T> read,
-      Function<Members.Member, T> missing) {
+      Function<ClusterMember, T> missing) {
     // A quarter of the time is left for the answer's way back.
     long timeoutMs = Math.max(1, Math.min(NODE_TIMEOUT_MS, deadline.leftMs() * 3 / 4));
     List<CompletableFuture<T>> asked = new ArrayList<>();
-    for (Members.Member member : members.all()) {
+    for (ClusterMember member : members.all()) {
       CompletableFuture<T> told =
           members.isSelf(member)
               ? own

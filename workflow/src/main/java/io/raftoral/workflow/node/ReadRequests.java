@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterMember;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.base.Futures;
@@ -88,7 +89,7 @@ final class ReadRequests {
       return;
     }
     atDeadline(asked, "a part of a backup was not read in time");
-    Members.Member holder = backups.elsewhere(backup.view());
+    ClusterMember holder = backups.elsewhere(backup.view());
     if (holder == null || asked.forwarded()) {
       threads.work(asked.answer(), () -> backups.read(backup));
     } else {

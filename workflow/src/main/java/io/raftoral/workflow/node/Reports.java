@@ -1,17 +1,19 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterMember;
+import io.raftoral.node.LearnerPromotion;
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
@@ -22,21 +24,22 @@ final class Reports {
 
   private static final Logger log = QueuedLog.of(Reports.class);
   private static final long LOOK_AGAIN_MS = 10_000;
-  private static final long PROMOTION_MS = 250;
 
   private final WorkflowEngine engine;
   private final RequestServer server;
   private final RequestThreads threads;
+  private final ClusterMember self;
   private final long node;
   private final String name;
   private final Request.Announce announcement;
   private final BlockingQueue<Request.Diverged> diverged = new ArrayBlockingQueue<>(MAX_WAITING);
   private final AtomicBoolean telling = new AtomicBoolean();
 
-  Reports(Members.Member self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
+  Reports(ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
     this.engine = engine;
     this.server = server;
     this.threads = threads;
+    this.self = self;
     node = self.id();
     name = self.name();
     announcement = new Request.Announce(node, name, engine.views().types(), UUID.randomUUID().toString());
@@ -51,7 +54,7 @@ final class Reports {
     announce(0);
     engine.reportDivergences(this::diverged);
     if (joined) {
-      promote();
+      new LearnerPromotion(self, new EngineMembership(engine), threads::later, this::requestPromotion).start();
     }
   }
 
@@ -119,28 +122,9 @@ final class Reports {
         failure -> log.warn("Cannot tell the cluster of {}", report.shown(), failure));
   }
 
-  /** Asks for this learner's vote until it has it: the leader knows when a learner has caught up. */
-  private void promote() {
-    ConfState now = engine.configuration();
-    if (now.voters().contains(node)) {
-      log.info("Node {} has caught up, and votes", name);
-      return;
-    }
-    boolean asks =
-        now.learners().contains(node)
-            && engine.roster().member(name).filter(self -> self.standing() == Roster.Standing.VOTER).isPresent();
-    if (!asks) {
-      threads.later(PROMOTION_MS, this::promote);
-      return;
-    }
-    Futures.whenDone(
-        server.tellLeader(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true)),
-        given -> {
-          if (given instanceof Answer.Refused refused) {
-            log.info("Node {} does not vote yet: {}", name, refused.message());
-          }
-          threads.later(PROMOTION_MS, this::promote);
-        },
-        failure -> log.warn("Node {} cannot ask for its vote", name, failure));
+  private CompletableFuture<Optional<String>> requestPromotion() {
+    return server
+        .tellLeader(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true))
+        .thenApply(answer -> answer instanceof Answer.Refused refused ? Optional.of(refused.message()) : Optional.empty());
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
@@ -19,7 +20,6 @@ import io.raftoral.workflow.engine.state.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
-import io.raftoral.workflow.wire.Roster;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.raftoral.workflow.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.RequestFailedException;
@@ -13,7 +14,6 @@ import io.raftoral.workflow.engine.run.LatencyRecorder;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

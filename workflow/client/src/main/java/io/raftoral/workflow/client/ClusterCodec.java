@@ -1,6 +1,7 @@
 package io.raftoral.workflow.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.ClusterStatus;
@@ -12,7 +13,6 @@ import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import io.raftoral.workflow.wire.UnknownCommandException;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.wire;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.ClusterStatus;
@@ -37,7 +38,6 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.TypeVersion;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.OverlapPolicy;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
 import org.junit.jupiter.api.Test;
 
 /** What a node of a later release says that this one has no word for: the rest of its answer counts. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -11,7 +12,6 @@ import io.raftoral.workflow.engine.state.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.proto.Roster;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunActivity;
@@ -10,7 +11,6 @@ import io.raftoral.workflow.engine.state.Outcome.InboxEntry;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.BitSet;

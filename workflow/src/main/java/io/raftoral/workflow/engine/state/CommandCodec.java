@@ -3,12 +3,12 @@ package io.raftoral.workflow.engine.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.Outcome.InboxEntry;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
@@ -412,7 +412,7 @@ public final class CommandCodec {
       case LOSE_PLACES ->
           new Command.LosePlaces(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
       case QUEUE_DUE -> new Command.QueueDue(timeMs, command.getQueueDue().getNamesList());
-      case ROSTER -> new Command.Enroll(timeMs, Roster.decode(command.getRoster()));
+      case ROSTER -> new Command.Enroll(timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
       case KIND_NOT_SET -> throw new UnknownCommandException("a kind of command");
     };
   }

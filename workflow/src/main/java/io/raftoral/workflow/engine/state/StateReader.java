@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
+import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.QueueDescription;
@@ -15,14 +16,13 @@ import io.raftoral.workflow.engine.state.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.Roster;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -562,7 +562,7 @@ public sealed class StateReader permits StateWriter {
   /** The nodes' names and addresses. */
   public Roster roster() {
     byte[] stored = get(keys.roster());
-    return stored == null ? Roster.NONE : Roster.decode(Stored.parse(WorkflowProto.Roster.parser(), stored));
+    return stored == null ? Roster.NONE : Roster.decode(Stored.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
   }
 
   /** Who acts for which workflows. */

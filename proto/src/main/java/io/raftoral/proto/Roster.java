@@ -1,10 +1,11 @@
-package io.raftoral.workflow.wire;
+package io.raftoral.proto;
 
 import io.raftoral.proto.v1.WorkflowProto;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Names and addresses of the cluster's nodes, which Raft knows by number alone. Replicated, and replaced as a whole: a
@@ -84,7 +85,12 @@ public record Roster(long revision, List<Node> nodes) {
     return out.build();
   }
 
-  public static Roster decode(WorkflowProto.Roster in) {
+  /**
+   * Decodes a roster.
+   *
+   * @param unknown creates the exception for a value that only a later release knows
+   */
+  public static Roster decode(WorkflowProto.Roster in, Function<String, RuntimeException> unknown) {
     List<Node> nodes = new ArrayList<>();
     for (WorkflowProto.Roster.Node node : in.getNodesList()) {
       Standing standing =
@@ -92,7 +98,7 @@ public record Roster(long revision, List<Node> nodes) {
             case STANDING_VOTER -> Standing.VOTER;
             case STANDING_LEARNER -> Standing.LEARNER;
             case STANDING_REMOVED -> Standing.REMOVED;
-            case UNRECOGNIZED -> throw new UnknownCommandException("the standing of node " + node.getName());
+            case UNRECOGNIZED -> throw unknown.apply("the standing of node " + node.getName());
           };
       nodes.add(new Node(node.getId(), node.getName(), node.getAddress(), standing));
     }

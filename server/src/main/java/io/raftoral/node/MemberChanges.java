@@ -1,5 +1,8 @@
-package io.raftoral.workflow.node;
+package io.raftoral.node;
 
+import io.raftoral.node.MemberChangeException.Kind;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.Roster.Standing;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -7,107 +10,114 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.membership.ConfState;
-import io.raftoral.workflow.NodeSettings;
-import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RefusedException.Code;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.Command;
-import io.raftoral.workflow.engine.state.CommandCodec;
-import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Roster;
-import io.raftoral.workflow.wire.Roster.Standing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of the cluster's members, on the leader. Each is a few steps that are safe by themselves and find what was
- * done of them before: so a change may be repeated, by another leader too, until it is complete.
+ * Executes membership changes on the leader. A change is a sequence of individually safe, idempotent steps, so any leader may
+ * retry it until it is complete. A rejected change fails with a {@link MemberChangeException}.
  *
- * <p>A node joins as a learner and votes when it has caught up, so that it never counts before it can (Raft thesis, 4.2.1).
- * One voter changes at a time. What would leave the cluster without a majority that answers is refused.
+ * <p>A node joins as a learner and is promoted when it has caught up (Raft thesis, 4.2.1). One voter changes at a time. A change
+ * that would leave the cluster without a responsive majority is rejected.
  */
-final class MemberChanges {
-  /** A learner that lacks no more than this may vote, and a voter may lead: it is not a burden for longer than a moment. */
+public final class MemberChanges {
+  /** The largest cluster. More voters make every commit slower without a useful gain in safety. */
+  public static final int MAX_MEMBERS = 15;
+
+  /** A learner that lags by at most this many entries may be promoted, and such a voter may become leader. */
   private static final long CAUGHT_UP_ENTRIES = 1_000;
 
-  /** How long voters have to show that they are there: many times what replication takes. */
+  /** How long voters have to prove that they are responsive: many times the usual replication latency. */
   private static final long ANSWER_MS = 500;
 
   private static final long POLL_MS = 10;
 
-  private final WorkflowEngine engine;
+  private final ReplicatedMembership state;
   private final Group group;
-  private final Members members;
+  private final MemberTable members;
   private final Roster founders;
+  private final NodeTimer timer;
 
   /**
-   * Changes of a group's members.
+   * Creates the executor.
    *
-   * @param founders what counts as long as nothing was changed
+   * @param founders the roster to use until the first change has been applied
    */
-  MemberChanges(WorkflowEngine engine, Group group, Members members, Roster founders) {
-    this.engine = engine;
+  public MemberChanges(ReplicatedMembership state, Group group, MemberTable members, Roster founders, NodeTimer timer) {
+    this.state = state;
     this.group = group;
     this.members = members;
     this.founders = founders;
+    this.timer = timer;
   }
 
   private Roster roster() {
-    Roster changed = engine.roster();
+    Roster changed = state.roster();
     return changed.revision() == 0 ? founders : changed;
   }
 
-  /** Carries out a change; fails with a {@code RefusedException}, whose code says whether trying again makes sense. */
-  CompletableFuture<@Nullable Void> change(Request.ChangeMember change) {
+  /** Adds a learner. If {@code voter} is true, the node requests its own promotion when it has caught up. */
+  public CompletableFuture<@Nullable Void> add(String name, String address, boolean voter) {
+    return attempt(() -> addLearner(name, address, voter));
+  }
+
+  /** Promotes a learner that has caught up. */
+  public CompletableFuture<@Nullable Void> promote(String name) {
+    return attempt(() -> promoteLearner(member(name)));
+  }
+
+  /** Removes a member. The leader transfers its leadership instead of removing itself, and the caller retries. */
+  public CompletableFuture<@Nullable Void> remove(String name) {
+    return attempt(() -> removeMember(name));
+  }
+
+  private static CompletableFuture<@Nullable Void> attempt(Supplier<CompletableFuture<@Nullable Void>> change) {
     try {
-      return switch (change.kind()) {
-        case ADD -> add(change);
-        case PROMOTE -> promote(member(change.node()));
-        case REMOVE -> remove(change.node());
-      };
-    } catch (RefusedException refused) {
-      return CompletableFuture.failedFuture(refused);
+      return change.get();
+    } catch (MemberChangeException rejected) {
+      return CompletableFuture.failedFuture(rejected);
     }
   }
 
-  private CompletableFuture<@Nullable Void> add(Request.ChangeMember change) {
+  private CompletableFuture<@Nullable Void> addLearner(String name, String address, boolean voter) {
     Roster roster = roster();
-    Optional<Roster.Node> known = roster.member(change.node());
-    if (known.isPresent() && !known.get().address().equals(change.address())) {
+    Optional<Roster.Node> known = roster.member(name);
+    if (known.isPresent() && !known.get().address().equals(address)) {
       throw refused(
-          Code.BAD_REQUEST,
-          change.node() + " is a member at " + known.get().address()
+          Kind.BAD_REQUEST,
+          name + " is a member at " + known.get().address()
               + "; to move it, remove it and add the new one under another name");
     }
-    if (known.isEmpty() && wasRemoved(roster, change.node())) {
+    if (known.isEmpty() && wasRemoved(roster, name)) {
       throw refused(
-          Code.BAD_REQUEST,
-          change.node() + " was removed, and a name is not used again: give the new node another one");
+          Kind.BAD_REQUEST,
+          name + " was removed, and a name is not used again: give the new node another one");
     }
     Optional<Roster.Node> neighbour =
         roster.members().stream()
-            .filter(node -> node.address().equals(change.address()) && !node.name().equals(change.node()))
+            .filter(node -> node.address().equals(address) && !node.name().equals(name))
             .findFirst();
     if (neighbour.isPresent()) {
-      throw refused(Code.BAD_REQUEST, change.address() + " is the address of " + neighbour.get().name());
+      throw refused(Kind.BAD_REQUEST, address + " is the address of " + neighbour.get().name());
     }
-    if (known.isEmpty() && roster.members().size() >= NodeSettings.MAX_PEERS) {
-      throw refused(Code.BAD_REQUEST, "the cluster has " + NodeSettings.MAX_PEERS + " nodes, which is the limit");
+    if (known.isEmpty() && roster.members().size() >= MAX_MEMBERS) {
+      throw refused(Kind.BAD_REQUEST, "the cluster has " + MAX_MEMBERS + " nodes, which is the limit");
     }
     Roster.Node node =
         known.orElseGet(
             () ->
                 new Roster.Node(
                     roster.nextId(),
-                    change.node(),
-                    change.address(),
-                    change.vote() ? Standing.VOTER : Standing.LEARNER));
+                    name,
+                    address,
+                    voter ? Standing.VOTER : Standing.LEARNER));
     // All members have to know its address before one has to talk to it.
     return (known.isPresent() ? done() : enroll(roster.with(node)))
         .thenCompose(
@@ -115,8 +125,8 @@ final class MemberChanges {
                 isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
   }
 
-  private CompletableFuture<@Nullable Void> promote(Roster.Node node) {
-    if (engine.configuration().voters().contains(node.id())) {
+  private CompletableFuture<@Nullable Void> promoteLearner(Roster.Node node) {
+    if (state.configuration().voters().contains(node.id())) {
       return done();
     }
     return status()
@@ -125,12 +135,12 @@ final class MemberChanges {
               Status.Peer peer = peer(status, node.id());
               if (peer == null || isSilent(peer) || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
                 throw refused(
-                    Code.UNAVAILABLE,
+                    Kind.UNAVAILABLE,
                     node.name() + " has not caught up: it has " + (peer == null ? 0 : peer.match()) + " of "
                         + status.lastIndex() + " entries"
                         + (isSilent(peer) ? " and does not answer; is it started?" : ""));
               }
-              List<Long> voters = new ArrayList<>(engine.configuration().voters());
+              List<Long> voters = new ArrayList<>(state.configuration().voters());
               voters.add(node.id());
               return requireMajority(voters, "with " + node.name());
             })
@@ -143,7 +153,7 @@ final class MemberChanges {
                         roster().with(new Roster.Node(node.id(), node.name(), node.address(), Standing.VOTER))));
   }
 
-  private CompletableFuture<@Nullable Void> remove(String name) {
+  private CompletableFuture<@Nullable Void> removeMember(String name) {
     Roster roster = roster();
     if (wasRemoved(roster, name)) {
       return done();
@@ -158,7 +168,7 @@ final class MemberChanges {
             status -> {
               if (node.id() == members.self().id()) {
                 handOver(status);
-                throw refused(Code.NO_LEADER, name + " leads, and hands over before it is removed");
+                throw refused(Kind.NO_LEADER, name + " leads, and hands over before it is removed");
               }
               return configure(ConfChange.Kind.REMOVE, node);
             })
@@ -170,13 +180,13 @@ final class MemberChanges {
   }
 
   private CompletableFuture<@Nullable Void> requireMajorityWithout(Roster.Node node) {
-    ConfState configuration = engine.configuration();
+    ConfState configuration = state.configuration();
     if (!configuration.voters().contains(node.id())) {
       return done();
     }
     List<Long> left = configuration.voters().stream().filter(voter -> voter != node.id()).toList();
     if (left.isEmpty()) {
-      throw refused(Code.BAD_REQUEST, node.name() + " is the last node that votes: the cluster would be gone without it");
+      throw refused(Kind.BAD_REQUEST, node.name() + " is the last node that votes: the cluster would be gone without it");
     }
     return requireMajority(left, "without " + node.name());
   }
@@ -187,9 +197,9 @@ final class MemberChanges {
    * cannot be taken back.
    */
   private CompletableFuture<@Nullable Void> requireMajority(List<Long> voters, String how) {
-    long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
+    long untilNs = timer.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
     // The roster that is in force already: nothing changes.
-    return append(listener -> group.propose(CommandCodec.encode(new Command.Enroll(0, engine.roster())), listener))
+    return append(listener -> group.propose(state.rosterCommand(state.roster()), listener))
         .thenCompose(index -> awaitMajority(voters, how, index, untilNs));
   }
 
@@ -198,23 +208,23 @@ final class MemberChanges {
         .thenCompose(
             status -> {
               if (status.role() != RoleName.LEADER) {
-                throw refused(Code.NO_LEADER, members.self().name() + " does not lead any more");
+                throw refused(Kind.NO_LEADER, members.self().name() + " does not lead any more");
               }
               List<Long> silent = voters.stream().filter(voter -> !holds(status, voter, index)).toList();
               if (voters.size() - silent.size() > voters.size() / 2) {
                 return done();
               }
-              if (System.nanoTime() - untilNs > 0) {
+              if (timer.nanoTime() - untilNs > 0) {
                 // Final: the caller should not wait for nodes that an operator has to start.
                 throw refused(
-                    Code.BAD_REQUEST,
+                    Kind.BAD_REQUEST,
                     how + " there would be no majority, because " + silent.stream().map(members::nameOf).toList()
                         + " of the " + voters.size()
                         + " nodes that would vote do not answer: start them, or remove them first");
               }
-              return CompletableFuture.runAsync(
-                      () -> {}, CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS))
-                  .thenCompose(later -> awaitMajority(voters, how, index, untilNs));
+              CompletableFuture<Boolean> paused = new CompletableFuture<>();
+              timer.schedule(POLL_MS, () -> paused.complete(true));
+              return paused.thenCompose(later -> awaitMajority(voters, how, index, untilNs));
             });
   }
 
@@ -223,13 +233,13 @@ final class MemberChanges {
     return peer != null && peer.match() >= index;
   }
 
-  /** The voters that could lead in a moment, for a leader that stays if there is none. */
-  static Stream<Status.Peer> successors(Status raft) {
+  /** Returns the responsive voters that have caught up, best successor first. */
+  public static Stream<Status.Peer> successors(Status raft) {
     return raft.successors().stream().filter(peer -> raft.commit() - peer.match() <= CAUGHT_UP_ENTRIES);
   }
 
   private void handOver(Status status) {
-    status.successors().stream().findFirst().ifPresent(best -> engine.transferLeadership(best.node()));
+    status.successors().stream().findFirst().ifPresent(best -> state.transferLeadership(best.node()));
   }
 
   // ------------------------------------------------------------------------------------------------ steps
@@ -240,11 +250,11 @@ final class MemberChanges {
   }
 
   private CompletableFuture<@Nullable Void> enroll(Roster next) {
-    return committed(listener -> group.propose(CommandCodec.encode(new Command.Enroll(0, next)), listener))
+    return committed(listener -> group.propose(state.rosterCommand(next), listener))
         .thenCompose(
             applied -> {
-              if (!engine.roster().equals(next)) {
-                throw refused(Code.UNAVAILABLE, "another change of the members came first");
+              if (!state.roster().equals(next)) {
+                throw refused(Kind.UNAVAILABLE, "another change of the members came first");
               }
               return done();
             });
@@ -254,7 +264,7 @@ final class MemberChanges {
     return committed(listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
         .thenCompose(
             applied -> {
-              ConfState now = engine.configuration();
+              ConfState now = state.configuration();
               boolean there =
                   switch (kind) {
                     case ADD_VOTER -> now.voters().contains(node.id());
@@ -262,7 +272,7 @@ final class MemberChanges {
                     case REMOVE -> !isMember(node.id());
                   };
               if (!there) {
-                throw refused(Code.UNAVAILABLE, "the change of " + node.name() + " was lost with its leader");
+                throw refused(Kind.UNAVAILABLE, "the change of " + node.name() + " was lost with its leader");
               }
               return done();
             });
@@ -270,7 +280,7 @@ final class MemberChanges {
 
   /** Completes when what was proposed, or whatever has taken its place, is applied here. */
   private CompletableFuture<@Nullable Void> committed(Consumer<ProposalListener> propose) {
-    return append(propose).thenCompose(index -> engine.waits().index(index));
+    return append(propose).thenCompose(index -> state.whenApplied(index));
   }
 
   /** Completes with the index of what was proposed when the leader has appended it. */
@@ -288,13 +298,13 @@ final class MemberChanges {
             appended.completeExceptionally(
                 switch (reason) {
                   case NO_LEADER, NOT_LEADER, TRANSFERRING, NOT_A_MEMBER ->
-                      MemberChanges.refused(Code.NO_LEADER, members.self().name() + " does not lead");
-                  case OVERLOADED -> MemberChanges.refused(Code.OVERLOADED, "the leader has too much uncommitted");
+                      MemberChanges.refused(Kind.NO_LEADER, members.self().name() + " does not lead");
+                  case OVERLOADED -> MemberChanges.refused(Kind.OVERLOADED, "the leader has too much uncommitted");
                   case CHANGE_PENDING ->
-                      MemberChanges.refused(Code.UNAVAILABLE, "another change of the members is under way");
+                      MemberChanges.refused(Kind.UNAVAILABLE, "another change of the members is under way");
                   case INVALID_CHANGE ->
-                      MemberChanges.refused(Code.BAD_REQUEST, "the change leads to no valid configuration");
-                  case STOPPED -> MemberChanges.refused(Code.UNAVAILABLE, members.self().name() + " is being stopped");
+                      MemberChanges.refused(Kind.BAD_REQUEST, "the change leads to no valid configuration");
+                  case STOPPED -> MemberChanges.refused(Kind.UNAVAILABLE, members.self().name() + " is being stopped");
                 });
           }
         });
@@ -316,7 +326,7 @@ final class MemberChanges {
   }
 
   private boolean isMember(long id) {
-    ConfState now = engine.configuration();
+    ConfState now = state.configuration();
     return now.voters().contains(id) || now.learners().contains(id) || now.votersOutgoing().contains(id);
   }
 
@@ -326,7 +336,7 @@ final class MemberChanges {
         .orElseThrow(
             () ->
                 refused(
-                    Code.BAD_REQUEST,
+                    Kind.BAD_REQUEST,
                     "no node is called " + name + "; the members are "
                         + roster().members().stream().map(Roster.Node::name).toList()));
   }
@@ -335,7 +345,7 @@ final class MemberChanges {
     return CompletableFuture.completedFuture(null);
   }
 
-  private static RefusedException refused(Code code, String why) {
-    return new RefusedException(code, why);
+  private static MemberChangeException refused(Kind kind, String why) {
+    return new MemberChangeException(kind, why);
   }
 }

@@ -1,0 +1,183 @@
+package io.raftoral.node;
+
+import io.raftoral.proto.Roster;
+import io.raftoral.transport.NetworkAddress;
+import io.raftoral.transport.PeerAddress;
+import io.raftoral.transport.tls.CertificateIdentity;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The names and addresses of the members, as this node knows them. Thread-safe. */
+public class MemberTable {
+  private final String cluster;
+  private final String origin;
+  private final long self;
+  private final Map<String, NetworkAddress> addresses;
+
+  /** Replaced as a whole. */
+  private volatile Roster roster;
+
+  private volatile SortedMap<Long, ClusterMember> byId;
+
+  /** The address at which a member actually responds, if it differs from the configured one. */
+  private volatile LongFunction<@Nullable String> corrections = id -> null;
+
+  /** The bound port, which matters if port 0 was configured. */
+  private volatile int ownPort;
+
+  /**
+   * Creates the table.
+   *
+   * @param origin the backup that the cluster was restored from, empty if none
+   * @param self this node's ID
+   * @param addresses addresses from this node's settings, by member name; they override those in the roster
+   */
+  public MemberTable(String cluster, String origin, long self, Map<String, NetworkAddress> addresses, Roster roster) {
+    this.cluster = cluster;
+    this.origin = origin;
+    this.self = self;
+    this.addresses = addresses;
+    this.roster = withOverrides(roster);
+    byId = byId(this.roster);
+  }
+
+  private Roster withOverrides(Roster replicated) {
+    return new Roster(
+        replicated.revision(),
+        replicated.nodes().stream()
+            .map(
+                node -> {
+                  NetworkAddress own = addresses.get(node.name());
+                  return own == null ? node : new Roster.Node(node.id(), node.name(), own.toString(), node.standing());
+                })
+            .toList());
+  }
+
+  /** Returns the cluster name. */
+  public String cluster() {
+    return cluster;
+  }
+
+  /** The backup that the cluster was restored from, empty if none. */
+  public String origin() {
+    return origin;
+  }
+
+  /** Returns this node. */
+  public ClusterMember self() {
+    return member(self);
+  }
+
+  /** Returns whether {@code member} is this node. */
+  public boolean isSelf(ClusterMember member) {
+    return member.id() == self;
+  }
+
+  /** Records the bound port, which replaces a port 0 in this node's address. */
+  public synchronized void listensOn(int port) {
+    ownPort = port;
+    byId = byId(roster);
+  }
+
+  /** Sets the source of address corrections: it returns where a member responds if its configured address is wrong. */
+  public void corrections(LongFunction<@Nullable String> found) {
+    corrections = found;
+  }
+
+  /** Returns an operator warning for each member whose configured address is wrong. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    for (ClusterMember member : all()) {
+      String found = corrections.apply(member.id());
+      if (found != null) {
+        String wrong = member.name() + " does not answer at " + member.address() + ", but at " + found;
+        warnings.add(
+            addresses.containsKey(member.name())
+                ? wrong + ": correct this node's list of peers, and start it anew"
+                : wrong + ", though it was added with the first address");
+      }
+    }
+    return warnings;
+  }
+
+  /** Replaces the roster. */
+  public synchronized void update(Roster changed) {
+    roster = withOverrides(changed);
+    byId = byId(roster);
+  }
+
+  /** Returns the roster, with the address overrides applied. */
+  public Roster roster() {
+    return roster;
+  }
+
+  private SortedMap<Long, ClusterMember> byId(Roster from) {
+    SortedMap<Long, ClusterMember> members = new TreeMap<>();
+    for (Roster.Node node : from.nodes()) {
+      // This node knows its own name even when it is no member any more.
+      if (node.standing() != Roster.Standing.REMOVED || node.id() == self) {
+        NetworkAddress address = NetworkAddress.parse(node.name(), node.address());
+        boolean picked = node.id() == self && address.port() == 0;
+        members.put(
+            node.id(),
+            new ClusterMember(node.id(), node.name(), picked ? new NetworkAddress(address.host(), ownPort) : address));
+      }
+    }
+    return Collections.unmodifiableSortedMap(members);
+  }
+
+  /** Returns all members in ID order. */
+  public Iterable<ClusterMember> all() {
+    return byId.values();
+  }
+
+  /** Returns the members' addresses for the transport. */
+  public SortedMap<Long, PeerAddress> peers() {
+    SortedMap<Long, PeerAddress> peers = new TreeMap<>();
+    for (ClusterMember member : all()) {
+      NetworkAddress address = member.address();
+      // Only a node that is alone may have port 0, and it connects to no other.
+      if (address.port() != 0) {
+        peers.put(member.id(), new PeerAddress(member.name(), address.host(), address.port()));
+      }
+    }
+    return peers;
+  }
+
+  /** Name of a node, null if none has this id. */
+  public @Nullable String nameOf(long id) {
+    ClusterMember member = byId.get(id);
+    return member == null ? null : member.name();
+  }
+
+  /** Address of a node, empty if none has this id. */
+  public String addressOf(long id) {
+    String found = corrections.apply(id);
+    if (found != null) {
+      return found;
+    }
+    ClusterMember member = byId.get(id);
+    return member == null ? "" : member.address().toString();
+  }
+
+  /** Returns whether a certificate belongs to the current member called {@code name}. */
+  public boolean isMember(CertificateIdentity asker, @Nullable String name) {
+    return asker.role() == CertificateIdentity.Role.NODE
+        && asker.name().equals(name)
+        && byId.values().stream().anyMatch(member -> member.name().equals(name));
+  }
+
+  private ClusterMember member(long id) {
+    ClusterMember member = byId.get(id);
+    if (member == null) {
+      throw new IllegalStateException("no member has id " + id);
+    }
+    return member;
+  }
+}

@@ -1,0 +1,130 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.node.MemberChangeException;
+import io.raftoral.node.MemberChanges;
+import io.raftoral.node.MembershipRefresher;
+import io.raftoral.node.NodeIdentity;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.transport.NettyTransport;
+import io.raftoral.transport.PeerAddress;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeSettings;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.client.RemoteClient;
+import io.raftoral.workflow.client.Requester;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Connects the shared membership code to the workflow node's request protocol. */
+record MembershipRequests(
+    NodeSettings settings,
+    NodeListener listener,
+    Members members,
+    NettyTransport transport,
+    RequestServer server,
+    RequestThreads threads)
+    implements MembershipRefresher.Node {
+  private static final Logger log = QueuedLog.of(MembershipRequests.class);
+
+  /**
+   * Determines this node's identity from its settings, its data directory or the cluster that it joins.
+   *
+   * @throws ConfigurationException if the cluster to join does not know this node or does not respond
+   */
+  static NodeIdentity identity(NodeSettings settings) {
+    return settings.join().isEmpty()
+        ? NodeIdentity.ofInitialMember(settings.cluster(), settings.name(), Members.addresses(settings.peers()))
+        : NodeIdentity.ofJoiningNode(
+            settings.cluster(), settings.name(), settings.dataDir(), linearizable -> discover(settings, linearizable));
+  }
+
+  private static NodeIdentity.ClusterInfo discover(NodeSettings settings, boolean linearizable) {
+    Deadline deadline = Deadline.after(settings.clientTimeout());
+    String problem = "";
+    try (Requester cluster =
+        RemoteClient.requester(
+            settings.join(), settings.cluster(), Certificates.security(settings.tls(), settings.insecure()))) {
+      // The responding node may not have applied the addition yet.
+      do {
+        Answer answer = cluster.ask(new Request.AskMembers(linearizable), deadline);
+        if (answer instanceof Answer.Members known && known.roster().member(settings.name()).isPresent()) {
+          return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
+        }
+        problem =
+            "it does not know " + settings.name() + ": add it first, with `raftoral cluster add " + settings.name() + "="
+                + settings.advertise() + "` or RaftoralClient.addNode";
+        Thread.sleep(100);
+      } while (!deadline.isOver());
+    } catch (RaftoralException e) {
+      // An earlier response is more informative than the timeout of the last request.
+      problem = problem.isEmpty() ? String.valueOf(e.getMessage()) : problem;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      problem = "the thread that started the node was interrupted";
+    }
+    throw new ConfigurationException(
+        "node " + settings.name() + " cannot join the cluster at " + settings.join() + ": " + problem);
+  }
+
+  /** Executes a membership change on the leader. Fails with a {@link RefusedException} whose code says whether to retry. */
+  static CompletableFuture<Answer> execute(MemberChanges changes, Request.ChangeMember change) {
+    CompletableFuture<@Nullable Void> done =
+        switch (change.kind()) {
+          case ADD -> changes.add(change.node(), change.address(), change.vote());
+          case PROMOTE -> changes.promote(change.node());
+          case REMOVE -> changes.remove(change.node());
+        };
+    CompletableFuture<Answer> answer = new CompletableFuture<>();
+    Futures.whenDone(
+        done,
+        _ -> answer.complete(new Answer.Accepted()),
+        failure -> answer.completeExceptionally(failure instanceof MemberChangeException e ? refusal(e) : failure));
+    return answer;
+  }
+
+  private static RefusedException refusal(MemberChangeException rejected) {
+    RefusedException.Code code =
+        switch (rejected.kind()) {
+          case BAD_REQUEST -> RefusedException.Code.BAD_REQUEST;
+          case NO_LEADER -> RefusedException.Code.NO_LEADER;
+          case UNAVAILABLE -> RefusedException.Code.UNAVAILABLE;
+          case OVERLOADED -> RefusedException.Code.OVERLOADED;
+        };
+    return new RefusedException(code, String.valueOf(rejected.getMessage()));
+  }
+
+  @Override
+  public CompletableFuture<Roster> fetchRoster(long member, long timeoutMs) {
+    return members
+        .ask(member, new Request.AskMembers(false), timeoutMs)
+        .thenApply(answer -> answer instanceof Answer.Members known ? known.roster() : Roster.NONE);
+  }
+
+  @Override
+  public void updatePeers(SortedMap<Long, PeerAddress> peers) {
+    transport.updatePeers(peers);
+  }
+
+  @Override
+  public void removed(List<String> remainingMembers) {
+    String message =
+        "node " + settings.name() + " was removed from cluster " + settings.cluster() + ", whose members are now "
+            + String.join(", ", remainingMembers) + ": ask one of them, and stop this node; its data directory "
+            + settings.dataDir() + " is of no use any more, and its name is not used again";
+    log.warn("This {}", message);
+    server.stop(message);
+    listener.removed(settings.name());
+    threads.close();
+  }
+}
