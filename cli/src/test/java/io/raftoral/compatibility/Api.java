@@ -24,6 +24,15 @@ final class Api {
   /** Of the artifacts for Spring Boot. */
   private static final List<String> SPRING_PACKAGES = List.of("io/raftoral/spring/boot/", "io/raftoral/spring/boot/test/");
 
+  /** Of the artifacts for transactions and agents. */
+  private static final List<String> INTEGRATION_PACKAGES =
+      List.of(
+          "io/raftoral/transactions/",
+          "io/raftoral/agents/",
+          "io/raftoral/agents/scripted/",
+          "io/raftoral/spring/ai/",
+          "io/raftoral/langchain4j/");
+
   /** How the library's own artifacts find each other, and what they pass: not for applications. With nested classes. */
   private static final List<String> INTERNAL =
       List.of(
@@ -54,6 +63,11 @@ final class Api {
   /** What it has for Spring Boot; empty in releases that have nothing. */
   static byte[] forSpring(List<Path> jars) {
     return of(jars, List.of(), SPRING_PACKAGES);
+  }
+
+  /** Its API for transactions and agents; empty in releases that have none. */
+  static byte[] forIntegrations(List<Path> jars) {
+    return of(jars, List.of(), INTEGRATION_PACKAGES);
   }
 
   private static byte[] of(List<Path> jars, List<String> always, List<String> packages) {

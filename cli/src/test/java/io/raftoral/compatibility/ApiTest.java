@@ -14,6 +14,10 @@ class ApiTest {
     return Release.all();
   }
 
+  static List<Release> releasesWithIntegrations() {
+    return Release.all().stream().filter(release -> Files.exists(release.kept("integrations.jar"))).toList();
+  }
+
   @ParameterizedTest
   @MethodSource("releases")
   void programsFindAllThatTheyUse(Release release) throws IOException {
@@ -22,5 +26,13 @@ class ApiTest {
     assertThat(ApiDifferences.between(before, Api.today(before)))
         .as("what would break programs of release %s; give back what is missing, and see docs/compatibility.md", release)
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("releasesWithIntegrations")
+  void programsFindTheTransactionAndAgentApis(Release release) throws IOException {
+    byte[] before = Files.readAllBytes(release.kept("integrations.jar"));
+
+    assertThat(ApiDifferences.between(before, Api.today(before))).as("what would break programs of release %s", release).isEmpty();
   }
 }

@@ -1,7 +1,6 @@
 package io.raftoral.compatibility;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -14,7 +13,7 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * Makes what is kept of a release, with its own jars: {@code api.jar}, {@code spring.jar} and lines of what
+ * Makes what is kept of a release, with its own jars: {@code api.jar}, {@code spring.jar}, {@code integrations.jar} and lines of what
  * is no class, the program {@code program.jar} from its source beside it, and what {@code shop.Fixture} leaves behind.
  */
 final class Fixtures {
@@ -30,30 +29,37 @@ final class Fixtures {
   /** Writes down what programs and scripts can use of it. */
   void writeApi() throws IOException, InterruptedException {
     Files.write(release.kept("api.jar"), Api.of(release.jars()));
-    Path here = Path.of(URI.create(Fixtures.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+    Path here = Jvm.testClasses();
     String synopses = Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, CommandSynopses.class.getName()));
     // The others are for work on Raftoral itself.
     Files.write(release.kept("commands.txt"), synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
     String meters = Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, Meters.class.getName()));
     Files.write(release.kept("meters.txt"), meters.lines().filter(line -> line.startsWith(Meters.NAME)).toList());
-    byte[] spring = Api.forSpring(release.jars());
-    if (!StubJar.names(spring).isEmpty()) {
-      Files.write(release.kept("spring.jar"), spring);
-    }
-    for (Path jar : release.jars()) {
-      writeLines(jar, HttpInterface.FILE, HttpInterface::lines, "http.txt");
-      writeLines(jar, SpringTest.PROPERTIES, SpringTest::properties, "properties.txt");
+    writeStubs(Api.forSpring(release.jars()), "spring.jar");
+    writeStubs(Api.forIntegrations(release.jars()), "integrations.jar");
+    writeLines(HttpInterface.FILE, HttpInterface::lines, "http.txt");
+    writeLines(SpringTest.PROPERTIES, SpringTest::properties, "properties.txt");
+  }
+
+  private void writeStubs(byte[] stubs, String kept) throws IOException {
+    if (!StubJar.names(stubs).isEmpty()) {
+      Files.write(release.kept(kept), stubs);
     }
   }
 
-  /** Keeps what a resource says, if the jar has it. */
-  private void writeLines(Path jar, String resource, Function<byte[], Collection<String>> lines, String kept)
-      throws IOException {
-    try (JarFile file = new JarFile(jar.toFile())) {
-      JarEntry entry = file.getJarEntry(resource);
-      if (entry != null) {
-        Files.write(release.kept(kept), lines.apply(file.getInputStream(entry).readAllBytes()));
+  /** Keeps the lines of a resource from every jar that has it. */
+  private void writeLines(String resource, Function<byte[], Collection<String>> lines, String kept) throws IOException {
+    List<String> all = new ArrayList<>();
+    for (Path jar : release.jars()) {
+      try (JarFile file = new JarFile(jar.toFile())) {
+        JarEntry entry = file.getJarEntry(resource);
+        if (entry != null) {
+          all.addAll(lines.apply(file.getInputStream(entry).readAllBytes()));
+        }
       }
+    }
+    if (!all.isEmpty()) {
+      Files.write(release.kept(kept), all);
     }
   }
 

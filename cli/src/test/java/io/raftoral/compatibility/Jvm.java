@@ -2,6 +2,7 @@ package io.raftoral.compatibility;
 
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,6 +36,11 @@ final class Jvm {
   /** What this test runs on. */
   static String classPath() {
     return String.join(File.pathSeparator, TODAY);
+  }
+
+  /** The directory of the compiled tests, for main classes that run on a release's jars. */
+  static Path testClasses() {
+    return Path.of(URI.create(Jvm.class.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
   /** Runs a class of a program. */

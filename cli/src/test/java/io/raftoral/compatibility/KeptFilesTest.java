@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,7 +15,7 @@ class KeptFilesTest {
   private static final String MADE_ANEW = "raftoral.compatibility";
 
   static List<Release> releases() {
-    return Release.all();
+    return Release.withJars();
   }
 
   static List<Release> madeAnew() {
@@ -29,9 +28,8 @@ class KeptFilesTest {
     assertThat(Api.of(release.jars())).isEqualTo(Files.readAllBytes(release.kept("api.jar")));
   }
 
-  @ParameterizedTest
+  @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("madeAnew")
-  @EnabledIfSystemProperty(named = MADE_ANEW, matches = ".+")
   void allIsMadeAnew(Release release, @TempDir Path directory) throws Exception {
     Fixtures fixtures = new Fixtures(release, directory);
     fixtures.writeApi();

@@ -6,12 +6,14 @@ import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.cli.process.NodeProcess;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.NodeStatus;
+import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,14 +48,18 @@ final class MixedCluster implements AutoCloseable {
 
   /** Starts all nodes with the release's jars. */
   MixedCluster(Release release, Path directory) throws IOException, InterruptedException {
+    this(release, directory, Owners.LEADER);
+  }
+
+  MixedCluster(Release release, Path directory, Owners owners) throws IOException, InterruptedException {
     this.release = release;
     this.directory = directory;
     List<Integer> ports = Stream.generate(FreePorts::next).limit(NAMES.size()).toList();
     NAMES.forEach(name -> addresses.put(name, "127.0.0.1:" + ports.get(addresses.size())));
     client = RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
-    String old = Jvm.classPath(release);
+    String old = Jvm.classPath(release) + File.pathSeparator + Jvm.testClasses();
     for (String name : NAMES) {
-      start(name, old, Program.MAIN);
+      start(name, old, owners == Owners.LEADER ? Program.MAIN : ShopWithOwners.class.getName());
     }
     for (String name : NAMES) {
       process(name).awaitReady();

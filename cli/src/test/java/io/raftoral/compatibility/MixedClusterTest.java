@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.cli.process.NodeProcess;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
+import io.raftoral.workflow.Owners;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -17,8 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nodes of a release and of today in one cluster, as processes: people upgrade node by node, with runs that are open. Left out
- * where the release's jars are not.
+ * Nodes of a release and of today in one cluster, as processes: people upgrade node by node, with runs that are open.
  */
 @Timeout(600)
 @Order(1)
@@ -35,12 +35,16 @@ class MixedClusterTest {
   @TempDir private Path directory;
 
   static List<Release> releases() {
-    return Release.all();
+    return Release.withJars();
   }
 
   /** Those whose leaders take a node in again that has lost its data. */
   static List<Release> releasesThatKnowLostData() {
     return releases().stream().filter(release -> !release.equals(FIRST)).toList();
+  }
+
+  static List<Release> firstRelease() {
+    return releases().stream().filter(FIRST::equals).toList();
   }
 
   /**
@@ -76,7 +80,7 @@ class MixedClusterTest {
       cluster.startToday(last);
       openMore(program, cluster, load, "3 ");
 
-      boolean newest = release.equals(releases().getLast());
+      boolean newest = release.equals(Release.previous());
       if (newest) {
         switchOwnersOn(cluster, load);
       }
@@ -90,6 +94,30 @@ class MixedClusterTest {
       cluster.awaitEqualStates();
       assertThat(Ends.statuses(cluster.serveOldClient("old "))).isEqualTo(Ends.statuses(release, "old "));
       assertThatTheOldReleaseStopsAndTodaysGoesOn(cluster);
+    }
+  }
+
+  /** Old and new nodes grant each other owner leases and hand off slots. */
+  @Test
+  void nodesThatEachOwnAShareAreUpgradedOneByOneUnderLoad() throws Exception {
+    Release release = Release.previous();
+    try (Program program = new Program(release);
+        MixedCluster cluster = new MixedCluster(release, directory, Owners.EVERY_NODE);
+        Load load = new Load(cluster.client())) {
+      program.open(cluster.client(), "", PAUSE_SECONDS);
+      for (String name : MixedCluster.NAMES) {
+        if (name.equals("n2")) {
+          cluster.process(name).kill();
+        } else {
+          cluster.process(name).terminate();
+        }
+        cluster.startWithOwners(name);
+        cluster.awaitEachNode("a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+        assertThatAllGoesOn(cluster, load);
+      }
+
+      assertThatRunsEndAsInTheRelease(release, program, cluster, "");
+      assertThat(load.end()).isEmpty();
     }
   }
 
@@ -199,9 +227,9 @@ class MixedClusterTest {
   }
 
   /** As long as no other node leads, the first release takes the node for the one that it knew, and that one has to wait. */
-  @Test
-  void aNodeThatLostItsDataHasToWaitWhereTheFirstReleaseLeads() throws Exception {
-    Release release = FIRST;
+  @ParameterizedTest(allowZeroInvocations = true)
+  @MethodSource("firstRelease")
+  void aNodeThatLostItsDataHasToWaitWhereTheFirstReleaseLeads(Release release) throws Exception {
     try (Program program = new Program(release);
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);

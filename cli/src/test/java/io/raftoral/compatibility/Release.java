@@ -1,7 +1,5 @@
 package io.raftoral.compatibility;
 
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,6 +25,16 @@ record Release(String name) {
     return names(KEPT).map(Release::new).toList();
   }
 
+  /** The release that main must form a cluster with. */
+  static Release previous() {
+    return all().getLast();
+  }
+
+  /** The releases whose jars are run: the previous one, or every one with {@code -Draftoral.releases.all=true}. */
+  static List<Release> withJars() {
+    return Boolean.getBoolean("raftoral.releases.all") ? all() : List.of(previous());
+  }
+
   /** What is in a folder, in order. */
   private static Stream<String> names(Path folder) {
     try (Stream<Path> files = Files.list(folder)) {
@@ -46,15 +54,24 @@ record Release(String name) {
     return names(KEPT.resolve(name)).filter(file -> file.startsWith("data") && file.endsWith(".zip")).toList();
   }
 
-  /** Its own jars; skips the test that asks, and says so, where they are not. */
+  /** Its own jars. They are built from the git history if they were not provided. */
   List<Path> jars() {
-    Path folder = JARS.resolve(name);
-    if (!Files.isDirectory(folder)) {
-      String leftOut = "left out: the jars of release " + name + " are not in " + folder + " (-Draftoral.releases=DIR)";
-      System.out.println(leftOut); // the build's output has no reasons for what was skipped
-      abort(leftOut);
-    }
+    Path folder = Files.isDirectory(JARS.resolve(name)) ? JARS.resolve(name) : buildFromGit(name);
     return names(folder).filter(file -> file.endsWith(".jar")).map(folder::resolve).toList();
+  }
+
+  /** Returns the folder with the jars. The script does nothing if it has built them before. */
+  private static synchronized Path buildFromGit(String version) {
+    try {
+      Path target = Files.createDirectories(ROOT.resolve("target"));
+      Jvm.run(target, List.of("bash", ROOT.resolve(".ci/build-release").toString(), version));
+      return target.resolve("releases").resolve(version);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot build release " + version, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while building release " + version, e);
+    }
   }
 
   @Override

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
 import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,11 +35,15 @@ class SpringTest {
   @ParameterizedTest
   @MethodSource("releases")
   void servicesFindThePropertiesThatTheySet(Release release) throws IOException {
-    try (InputStream today = SpringTest.class.getResourceAsStream("/" + PROPERTIES)) {
-      assumeTrue(today != null, "the modules for Spring Boot were not built");
-
-      assertThat(properties(today.readAllBytes())).containsAll(Files.readAllLines(release.kept("properties.txt")));
+    List<String> today = new ArrayList<>();
+    for (URL metadata : Collections.list(SpringTest.class.getClassLoader().getResources(PROPERTIES))) {
+      try (InputStream in = metadata.openStream()) {
+        today.addAll(properties(in.readAllBytes()));
+      }
     }
+    assumeTrue(!today.isEmpty(), "the modules for Spring Boot were not built");
+
+    assertThat(today).containsAll(Files.readAllLines(release.kept("properties.txt")));
   }
 
   @ParameterizedTest

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The resource of each format has a line for each message, with its name and the numbers of its fields.
  */
 final class FormatFields {
-  private static final List<Map<String, Set<Integer>>> BY_FORMAT = List.of(read(Format.FIRST), read(Format.SECOND));
+  private static final List<Map<String, Set<Integer>>> BY_FORMAT = List.of(read(Format.FIRST), read(Format.SECOND), read(Format.THIRD));
 
   private FormatFields() {}
 

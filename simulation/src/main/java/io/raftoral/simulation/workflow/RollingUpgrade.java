@@ -37,7 +37,7 @@ final class RollingUpgrade {
   private record Release(String name, int format, int commands) {}
 
   private static final List<Release> OLDER =
-      List.of(new Release("0.1.0", Format.FIRST, 2), new Release("0.2.0", Format.SECOND, 3));
+      List.of(new Release("0.1.0", Format.FIRST, 2), new Release("0.2.0", Format.SECOND, 3), new Release("0.3.0", Format.THIRD, 4));
 
   private static final double AGAIN_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;
