@@ -159,7 +159,7 @@ final class MessageReader {
       case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, first, second, third);
       case HEARTBEAT ->
           new Message.Heartbeat(
-              from, to, term, FieldReader.checked("a commit index", first), second, founding, truth(third));
+              from, to, term, FieldReader.checked("a commit index", first), second, founding, truth(third), fourth);
       case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, first);
       case VOTE_REQUEST ->
           new Message.VoteRequest(from, to, term, first, lastTerm(term), third, fourth, truth(fifth), founding);

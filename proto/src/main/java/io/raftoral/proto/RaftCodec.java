@@ -114,6 +114,7 @@ public final class RaftCodec {
         out.number(1, m.commit());
         out.number(2, m.round());
         out.flag(3, m.leaseless());
+        out.number(4, m.graceTicks());
       }
       case Message.HeartbeatResponse m -> out.number(1, m.round());
       case Message.VoteRequest m -> {

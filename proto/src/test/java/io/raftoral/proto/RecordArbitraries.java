@@ -76,7 +76,7 @@ public final class RecordArbitraries {
       case APPEND_REQUEST -> append(from, to, term);
       case APPEND_ACCEPTED -> new Message.AppendAccepted(from, to, term, number());
       case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, number(), number(), number());
-      case HEARTBEAT -> new Message.Heartbeat(from, to, term, number(), random.nextLong(Long.MAX_VALUE), number(), random.nextBoolean());
+      case HEARTBEAT -> new Message.Heartbeat(from, to, term, number(), random.nextLong(Long.MAX_VALUE), number(), random.nextBoolean(), number());
       case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, random.nextLong(Long.MAX_VALUE));
       case VOTE_REQUEST ->
           new Message.VoteRequest(

@@ -17,6 +17,9 @@ import java.util.random.RandomGenerator;
  *
  * <p>A follower that knows its leader's process to be {@link #leaderGone gone} waits for a few ticks only, and votes at once. That
  * may be wrong, so it changes nothing of what the node has promised: where a leader may rely on a lease, the silence decides.
+ *
+ * <p>A leader may {@linkplain #requestGrace request a grace period}. Its followers then campaign later, unless they know that its
+ * process is gone. Their votes and the leader's lease are unchanged, so safety does not depend on it.
  */
 final class Elections {
   /** How much of the log is looked through at a time for membership changes that are committed but not applied. */
@@ -36,6 +39,9 @@ final class Elections {
   /** How many ticks a host may have missed and make up for. */
   private static final int LATE_TICKS = 2;
 
+  /** The longest grace period that a follower honours, in election timeouts. */
+  private static final int MAX_GRACE_TIMEOUTS = 100;
+
   private final RaftCore core;
   private final RandomGenerator random;
   // Ticks since this node heard of its leader, gave its vote or took up its role, and how many it waits before it campaigns.
@@ -52,6 +58,9 @@ final class Elections {
   // The tick at which this node learned that its leader is gone; nothing was heard of one since.
   private long goneAtTick = NEVER;
   private boolean leaseless;
+  // The grace period that this node requests when it leads, and the one that its leader requested last.
+  private int requestedGraceTicks;
+  private int leaderGraceTicks;
   // The tick at which this node was last a leader.
   private long ledAtTick = NEVER;
 
@@ -90,7 +99,7 @@ final class Elections {
       return fixedPatience;
     }
     if (core.leader() != Message.NOBODY) {
-      return rankedPatience();
+      return rankedPatience() + leaderGraceTicks;
     }
     return isHurried() ? hurriedPatience : randomPatience;
   }
@@ -161,6 +170,20 @@ final class Elections {
 
   boolean isLeaseless() {
     return leaseless;
+  }
+
+  /** While this node leads, its heartbeats ask followers to wait {@code ticks} longer before they campaign. */
+  void requestGrace(int ticks) {
+    requestedGraceTicks = ticks;
+  }
+
+  int requestedGraceTicks() {
+    return requestedGraceTicks;
+  }
+
+  /** The leader's latest heartbeat requested this grace period. */
+  void leaderRequestsGrace(long ticks) {
+    leaderGraceTicks = Math.clamp(ticks, 0, MAX_GRACE_TIMEOUTS * core.config().electionTicks());
   }
 
   /** A tick passed without a sign of a leader. */

@@ -53,6 +53,7 @@ final class Follower implements Role {
       }
       case Message.Heartbeat m -> {
         if (follow(m.from(), m.commit(), !m.leaseless())) {
+          core.elections().leaderRequestsGrace(m.graceTicks());
           core.commitTo(m.commit());
           core.send(new Message.HeartbeatResponse(core.id(), m.from(), core.term(), m.round()));
           progressed();

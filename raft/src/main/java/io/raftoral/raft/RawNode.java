@@ -198,6 +198,19 @@ public final class RawNode {
     core.elections().waiveLease();
   }
 
+  /**
+   * While this node leads, asks its followers to wait {@code ticks} longer than usual before they campaign, so that a short pause
+   * does not depose it. Followers that are {@linkplain #reportGone told that it is gone} do not wait. The lease is not extended.
+   *
+   * @param ticks 0 withdraws the request
+   */
+  public void requestElectionGrace(int ticks) {
+    if (ticks < 0) {
+      throw new IllegalArgumentException("the grace period must not be negative, but is " + ticks + " ticks");
+    }
+    core.elections().requestGrace(ticks);
+  }
+
   /** Messages to {@code node} get lost: the leader stops streaming to it until it answers. */
   public void reportUnreachable(long node) {
     if (core.role() instanceof Leader leader) {

@@ -25,6 +25,9 @@ final class Reads {
   /** Reads that may wait at once, parked ones included; more are turned away. */
   static final int MAX_WAITING_READS = 1 << 16;
 
+  /** Additional capacity for confirmations of leadership: leases depend on them, so reads must not crowd them out. */
+  private static final int RESERVED_CONFIRMATIONS = 1 << 10;
+
   /** Someone wants to read; {@code byRound} if the lease does not count for it. */
   private record Request(long from, long context, boolean byRound) {}
 
@@ -83,7 +86,7 @@ final class Reads {
   }
 
   private boolean request(Request request) {
-    if (parked.size() + waiting.size() >= MAX_WAITING_READS) {
+    if (parked.size() + waiting.size() >= MAX_WAITING_READS + (request.byRound ? RESERVED_CONFIRMATIONS : 0)) {
       return false;
     }
     if (!core.hasCommittedInTerm()) {

@@ -77,7 +77,8 @@ final class Replication {
         long commit = Math.min(member.getValue().match(), core.log().committed());
         core.send(
             new Message.Heartbeat(
-                core.id(), to, core.term(), commit, round, core.founding().certain(), core.elections().isLeaseless()));
+                core.id(), to, core.term(), commit, round, core.founding().certain(), core.elections().isLeaseless(),
+                core.elections().requestedGraceTicks()));
         member.getValue().sentCommit(commit);
       }
     }

@@ -28,7 +28,7 @@ class LeaderGoneTest {
     for (int ticks = 1; ticks < 5 * ELECTION_TICKS; ticks++) {
       cluster.tick(1);
       long leader = cluster.leader();
-      if (cluster.raw(leader).status().term() > term) {
+      if (leader != 0 && cluster.raw(leader).status().term() > term) {
         return ticks;
       }
     }
@@ -116,6 +116,33 @@ class LeaderGoneTest {
     cluster.isolate(3);
     tellGone(cluster, 1, 2);
     assertThat(ticksToReplace(cluster)).isBetween(ELECTION_TICKS - 11, ELECTION_TICKS + 3);
+  }
+
+  private static TestCluster isolatedAfterRequestingGrace(int... requests) {
+    TestCluster cluster = cluster(false);
+    for (int ticks : requests) {
+      cluster.raw(3).requestElectionGrace(ticks);
+      cluster.tick(10);
+    }
+    cluster.isolate(3);
+    return cluster;
+  }
+
+  @Test
+  void followersWaitForTheGracePeriodThatTheLeaderRequested() {
+    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS))).isBetween(3 * ELECTION_TICKS - 5, 3 * ELECTION_TICKS + 10);
+  }
+
+  @Test
+  void aWithdrawnGracePeriodDelaysNoElection() {
+    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS, 0))).isLessThan(ELECTION_TICKS + 10);
+  }
+
+  @Test
+  void aLeaderThatIsGoneGetsNoGracePeriod() {
+    TestCluster cluster = isolatedAfterRequestingGrace(2 * ELECTION_TICKS);
+    tellGone(cluster, 2);
+    assertThat(ticksToReplace(cluster)).isLessThan(ELECTION_TICKS + 10);
   }
 
   @Test

@@ -84,6 +84,14 @@ public interface Group {
   default void waiveLease() {}
 
   /**
+   * While this node leads, asks its followers to wait {@code graceMs} longer than usual before they campaign, unless its process has
+   * ended. The lease is not extended.
+   *
+   * @param graceMs in milliseconds; 0 withdraws the request
+   */
+  default void requestElectionGrace(long graceMs) {}
+
+  /**
    * Stops the node as if the state machine had thrown: for a failure that it meets on another thread than the driver's.
    *
    * @param what has happened, for the message

@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.Proposals.Proposal;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.message.Message;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,10 @@ final class GroupHandle implements Group {
 
   final Quota proposals;
   final Quota reads;
+
+  /** Separate from {@link #reads}: leases depend on these confirmations, and a flood of client reads must not crowd them out. */
+  final Quota confirmations;
+
   private final Quota changes = new Quota(MAX_CHANGES, Long.MAX_VALUE);
   private final Quota statusRequests = new Quota(MAX_STATUS_REQUESTS, Long.MAX_VALUE);
 
@@ -65,6 +70,7 @@ final class GroupHandle implements Group {
     this.maxCommandBytes = limits.maxCommandBytes();
     this.proposals = new Quota(limits.maxProposals(), limits.maxProposalBytes());
     this.reads = new Quota(limits.maxReads(), Long.MAX_VALUE);
+    this.confirmations = new Quota(limits.maxReads(), Long.MAX_VALUE);
     this.lastStatus = status;
   }
 
@@ -144,7 +150,7 @@ final class GroupHandle implements Group {
 
   @Override
   public void confirmLeadership(long term, ReadListener listener) {
-    if (!reads.tryAcquire(0)) {
+    if (!confirmations.tryAcquire(0)) {
       listener.failed();
     } else {
       driver.inbox.call(loop, () -> loop.confirmLeadership(term, listener), listener::failed);
@@ -180,6 +186,12 @@ final class GroupHandle implements Group {
   @Override
   public void waiveLease() {
     driver.inbox.call(loop, loop::waiveLease);
+  }
+
+  @Override
+  public void requestElectionGrace(long graceMs) {
+    int ticks = Math.clamp(Math.ceilDiv(TimeUnit.MILLISECONDS.toNanos(graceMs), driver.config.tickNanos()), 0, Integer.MAX_VALUE);
+    driver.inbox.call(loop, () -> loop.requestElectionGrace(ticks));
   }
 
   @Override

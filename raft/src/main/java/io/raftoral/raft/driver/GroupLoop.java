@@ -90,7 +90,7 @@ final class GroupLoop {
     this.news = new CommitNews(driver.host);
     this.proposals = new Proposals(driver, core, news, handle.proposals);
     this.reads = new ReadBatches(driver, core, handle.reads);
-    this.confirmations = new Confirmations(driver, core, handle.reads);
+    this.confirmations = new Confirmations(driver, core, handle.confirmations);
     this.applying = new ApplyQueue(this, machine, driver);
     this.compaction = new Compaction(config, persistence.firstIndex(), applied.index());
     this.sender = new SnapshotSender(this, driver, core);
@@ -175,6 +175,10 @@ final class GroupLoop {
   void waiveLease() {
     core.waiveLease();
     handle.endLease(role.term());
+  }
+
+  void requestElectionGrace(int ticks) {
+    core.requestElectionGrace(ticks);
   }
 
   void congested(long node, boolean congested) {

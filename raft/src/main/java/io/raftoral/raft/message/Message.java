@@ -79,9 +79,15 @@ public sealed interface Message {
    * @param round counts the leader's rounds of heartbeats; echoed in the answer, so that the leader knows when the
    *     answer was asked for. Reads and the lease are confirmed by rounds
    * @param leaseless whether the leader relies on no lease: then the answer does not keep the receiver from voting for another
+   * @param graceTicks how much longer than usual the receiver should wait before it campaigns; a request, not a promise
    */
-  record Heartbeat(long from, long to, long term, long commit, long round, long founding, boolean leaseless)
+  record Heartbeat(long from, long to, long term, long commit, long round, long founding, boolean leaseless, long graceTicks)
       implements Message {
+    /** A heartbeat that requests no grace period. */
+    public Heartbeat(long from, long to, long term, long commit, long round, long founding, boolean leaseless) {
+      this(from, to, term, commit, round, founding, leaseless, 0);
+    }
+
     /** One that does not name the founding, of a leader that may rely on its lease. */
     public Heartbeat(long from, long to, long term, long commit, long round) {
       this(from, to, term, commit, round, 0, false);

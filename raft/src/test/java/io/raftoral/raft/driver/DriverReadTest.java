@@ -309,6 +309,20 @@ class DriverReadTest {
   }
 
   @Test
+  void aFloodOfReadsDoesNotCrowdOutTheConfirmationOfALeader() {
+    TestCluster cluster = new TestCluster(3);
+    cluster.drivers = config -> config.withLimits(config.limits().withReads(2));
+    Node leader = cluster.start().elect(1);
+    long term = leader.status().term();
+    List<ReadOutcome> reads = List.of(leader.read(), leader.read(), leader.read());
+    ReadOutcome still = confirm(leader, term);
+    cluster.settle();
+    assertThat(reads.getLast().failed).isTrue();
+    assertThat(still.timesTold).isEqualTo(1);
+    assertThat(still.failed).isFalse();
+  }
+
+  @Test
   void anAnswerFromBeforeTheQuestionConfirmsNoLeader() {
     TestCluster cluster = new TestCluster(3);
     // Reads trust the lease, and this question does not.
