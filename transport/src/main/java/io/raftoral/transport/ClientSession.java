@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +36,20 @@ final class ClientSession {
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
   private boolean closed;
 
-  ClientSession(NodeContext node, InboundConnection connection) {
+  /** Whether this is a member's control connection: it has its own memory budget, and no part in the limit on all requests. */
+  private final boolean control;
+
+  ClientSession(NodeContext node, InboundConnection connection, boolean control) {
+    this.control = control;
     this.node = node;
     this.connection = connection;
     this.channel = connection.channel;
     this.limits = node.config.limits().requests();
+  }
+
+  /** The budget for the bodies of this connection's requests. */
+  Semaphore memory() {
+    return control ? node.controlMemory : node.requestMemory;
   }
 
   /** A request that waits for its answer. */
@@ -93,11 +103,11 @@ final class ClientSession {
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
           "this connection has " + outstanding.size() + " requests outstanding, which is the limit");
-    } else if (!node.requestMemory.tryAcquire(request.body().length)) {
+    } else if (!memory().tryAcquire(request.body().length)) {
       refuse(request.id(), RequestRefused.Code.CODE_OVERLOADED, "no memory for another request at present");
-    } else if (node.stats.requestsOutstanding.incrementAndGet() > limits.maxTotal()) {
+    } else if (!control && node.stats.requestsOutstanding.incrementAndGet() > limits.maxTotal()) {
       node.stats.requestsOutstanding.decrementAndGet();
-      node.requestMemory.release(request.body().length);
+      memory().release(request.body().length);
       refuse(
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
@@ -130,8 +140,10 @@ final class ClientSession {
   }
 
   private void release(Outstanding entry) {
-    node.requestMemory.release(entry.reservedBytes);
-    node.stats.requestsOutstanding.decrementAndGet();
+    memory().release(entry.reservedBytes);
+    if (!control) {
+      node.stats.requestsOutstanding.decrementAndGet();
+    }
   }
 
   private void scheduleFlush() {

@@ -134,9 +134,12 @@ final class InboundConnection extends Connection {
       messages = new MessageFrames(limits.link().maxMessageBytes(), this::received);
       established(limits.link().maxFrameBytes(), null);
     } else {
-      node.admitClient(this);
-      client = new ClientSession(node, this);
-      established(limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES, node.requestMemory);
+      boolean control = node.admitControl(this, hello);
+      if (!control) {
+        node.admitClient(this);
+      }
+      client = new ClientSession(node, this, control);
+      established(limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES, client.memory());
     }
     send(FrameType.FRAME_TYPE_WELCOME, Handshake.welcome(node.config));
     LOG.debug("{}: welcomed {}", node.config.node(), who);

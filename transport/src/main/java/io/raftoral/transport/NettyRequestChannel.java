@@ -89,6 +89,18 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       String name,
       Security security,
       TransportLimits limits) {
+    this(loop, channels, releaseLoop, server, Handshake.clientHello(cluster, name), security, limits);
+  }
+
+  /** The same for a channel that introduces itself with {@code hello}. */
+  NettyRequestChannel(
+      EventLoop loop,
+      ChannelGroup channels,
+      Runnable releaseLoop,
+      PeerAddressResolver server,
+      Hello hello,
+      Security security,
+      TransportLimits limits) {
     super(
         loop,
         channels,
@@ -98,7 +110,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         UNREAD,
         limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES);
     this.releaseLoop = releaseLoop;
-    this.hello = Handshake.clientHello(cluster, name);
+    this.hello = hello;
     this.bounds = limits.requests();
   }
 

@@ -230,9 +230,23 @@ public final class NettyTransport implements Transport, AutoCloseable {
    * @throws TransportException if {@code id} is no member's
    */
   public RequestChannel requestChannel(long id) {
-    RequestChannel channel = running().requestChannel(id);
+    return channel(new NodeContext.Lane(id, false));
+  }
+
+  /**
+   * The channel for the requests that keep the cluster working, such as lease renewals. It has its own connection, and the limits on
+   * clients and their requests do not apply to it. Shared by all callers and closed with this transport.
+   *
+   * @throws TransportException if {@code id} is no member's
+   */
+  public RequestChannel controlChannel(long id) {
+    return channel(new NodeContext.Lane(id, true));
+  }
+
+  private RequestChannel channel(NodeContext.Lane lane) {
+    RequestChannel channel = running().requestChannel(lane);
     if (channel == null) {
-      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + id + " is no member");
+      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + lane.node() + " is no member");
     }
     return channel;
   }
@@ -269,9 +283,11 @@ public final class NettyTransport implements Transport, AutoCloseable {
     previous.forEach(
         (id, address) -> {
           if (!address.equals(peers.get(id))) {
-            NettyRequestChannel stale = node.requestChannels.remove(id);
-            if (stale != null) {
-              stale.close();
+            for (NodeContext.Lane lane : NodeContext.lanes(id)) {
+              NettyRequestChannel stale = node.requestChannels.remove(lane);
+              if (stale != null) {
+                stale.close();
+              }
             }
           }
         });
@@ -326,6 +342,21 @@ public final class NettyTransport implements Transport, AutoCloseable {
   public boolean isConnected(long id) {
     NodeContext node = running;
     return node != null && node.isConnected(id);
+  }
+
+  /**
+   * Whether another node's process appears to have ended: its connections closed, its port refused a new one, and it has not been
+   * reached since. A firewall or proxy can give the same impression of a live process.
+   */
+  public boolean isGone(long id) {
+    PeerLink link = link(id);
+    return link != null && link.isGone() && !isConnected(id);
+  }
+
+  /** How many members this node has no connection to. An unresponsive member counts only after the idle timeout. */
+  public int disconnectedPeers() {
+    NodeContext node = running;
+    return node == null ? 0 : (int) node.links.values().stream().filter(link -> !link.ready).count();
   }
 
   /** What this transport has counted since it was made. */

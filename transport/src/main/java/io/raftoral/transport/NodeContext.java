@@ -9,11 +9,13 @@ import io.raftoral.proto.v1.CloseCode;
 import io.raftoral.proto.v1.Hello;
 import io.raftoral.proto.v1.Member;
 import io.raftoral.raft.driver.Transport;
+import io.raftoral.transport.tls.CertificateIdentity;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,6 +37,12 @@ final class NodeContext {
   /** An impostor tries again every second; one that has not for so long is gone. */
   private static final long IMPOSTOR_NS = TimeUnit.SECONDS.toNanos(5);
 
+  /** A member needs one control connection; those of its earlier processes may linger until they time out. */
+  private static final int CONTROL_CONNECTIONS_PER_MEMBER = 4;
+
+  /** Identifies a channel to a member: the one for control requests, or the one for forwarded client requests. */
+  record Lane(long node, boolean control) {}
+
   /** A process that claimed to be a node that runs elsewhere. */
   private record Impostor(String text, long seenNs) {}
 
@@ -54,13 +62,16 @@ final class NodeContext {
   /** Bytes for the bodies of requests, while they arrive and while they are served. What does not fit is refused. */
   final Semaphore requestMemory;
 
+  /** The same for control requests, which clients cannot exhaust. */
+  final Semaphore controlMemory;
+
   /** The members. Replaced as a whole when the membership changes. */
   volatile SortedMap<Long, PeerAddress> peers;
 
   /** The ways to the members. Replaced as a whole, so that senders need no lock. */
   volatile SortedMap<Long, PeerLink> links = new TreeMap<>();
 
-  final Map<Long, NettyRequestChannel> requestChannels = new ConcurrentHashMap<>();
+  final Map<Lane, NettyRequestChannel> requestChannels = new ConcurrentHashMap<>();
 
   /** Whether these are connected before they are used. */
   volatile boolean connectsAhead;
@@ -75,7 +86,8 @@ final class NodeContext {
   volatile boolean stopped;
 
   private final LinkedHashSet<InboundConnection> strangers = new LinkedHashSet<>();
-  private final Map<Long, InboundConnection> inboundPeers = new HashMap<>();
+  private final Map<Long, InboundConnection> inboundPeers = new ConcurrentHashMap<>();
+  private final Set<InboundConnection> controlConnections = new HashSet<>();
 
   /** By the node that they claim to be. */
   private final Map<Long, Impostor> impostors = new ConcurrentHashMap<>();
@@ -99,10 +111,12 @@ final class NodeContext {
     this.wallClock = wallClock;
     this.peers = config.peers();
     this.requestMemory = new Semaphore(config.limits().requests().memoryBytes());
+    this.controlMemory = new Semaphore(config.limits().requests().memoryBytes());
   }
 
   /** The channel by which this node asks a member; null if there is no such member. */
-  @Nullable NettyRequestChannel requestChannel(long id) {
+  @Nullable NettyRequestChannel requestChannel(Lane lane) {
+    long id = lane.node();
     PeerAddress peer = peers.get(id);
     if (peer == null) {
       return null;
@@ -110,8 +124,16 @@ final class NodeContext {
     PeerLink link = links.get(id);
     PeerAddressResolver resolver = link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
     return requestChannels.computeIfAbsent(
-        id,
-        any -> new NettyRequestChannel(loop, channels, () -> {}, resolver, config.cluster(), config.node(), config.security(), config.limits()));
+        lane,
+        any -> {
+          Hello hello = Handshake.clientHello(config.cluster(), config.node()).toBuilder().setControl(lane.control()).build();
+          return new NettyRequestChannel(loop, channels, () -> {}, resolver, hello, config.security(), config.limits());
+        });
+  }
+
+  /** Both channels to a member. */
+  static List<Lane> lanes(long id) {
+    return List.of(new Lane(id, true), new Lane(id, false));
   }
 
   /** A connection was accepted. If too many have not said who they are, the one that was silent longest must go. */
@@ -174,9 +196,11 @@ final class NodeContext {
         link.resolver.cameFrom(from.getAddress(), hello.getListenPort());
       }
       link.arrived(hello.getIncarnation());
-      NettyRequestChannel channel = requestChannels.get(id);
-      if (channel != null) {
-        channel.serverStarted(hello.getIncarnation());
+      for (Lane lane : lanes(id)) {
+        NettyRequestChannel channel = requestChannels.get(lane);
+        if (channel != null) {
+          channel.serverStarted(hello.getIncarnation());
+        }
       }
     }
   }
@@ -196,6 +220,22 @@ final class NodeContext {
     return !(config.security() instanceof Security.Plaintext(boolean beyondLoopback)) || beyondLoopback || loopback;
   }
 
+  /** Admits a member's control connection. Returns false for any other connection, which then counts as a client. */
+  boolean admitControl(InboundConnection connection, Hello hello) {
+    String name = hello.getNodeName();
+    CertificateIdentity identity = connection.identity();
+    boolean admitted =
+        hello.getControl()
+            && peers.values().stream().anyMatch(peer -> peer.name().equals(name))
+            && (identity == null || identity.equals(CertificateIdentity.node(config.cluster(), name)))
+            && controlConnections.size() < CONTROL_CONNECTIONS_PER_MEMBER * peers.size();
+    if (admitted) {
+      strangers.remove(connection);
+      controlConnections.add(connection);
+    }
+    return admitted;
+  }
+
   void admitClient(InboundConnection connection) throws ProtocolException {
     int clients = stats.clients.get();
     if (clients >= config.limits().admission().maxClients()) {
@@ -211,6 +251,9 @@ final class NodeContext {
   /** A connection has ended. */
   void left(InboundConnection connection) {
     strangers.remove(connection);
+    if (controlConnections.remove(connection)) {
+      return;
+    }
     if (connection.isClient()) {
       stats.clients.decrementAndGet();
     } else if (inboundPeers.remove(connection.peer(), connection)) {

@@ -75,6 +75,9 @@ final class PeerLink extends DialedLink {
 
   private volatile @Nullable Clock clock;
 
+  /** Whether the peer was reported gone, and has not been seen since. */
+  private volatile boolean gone;
+
   /** The largest frame that the peer takes. */
   private int maxFrameBytes;
 
@@ -117,6 +120,10 @@ final class PeerLink extends DialedLink {
     return known == null
         ? NettyTransport.UNKNOWN_CLOCK
         : known.shownMs + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - known.atNanos) - node.wallClock.getAsLong();
+  }
+
+  boolean isGone() {
+    return gone;
   }
 
   long queuedBytes() {
@@ -190,6 +197,7 @@ final class PeerLink extends DialedLink {
    * @param newIncarnation which run of the peer it is
    */
   void arrived(long newIncarnation) {
+    gone = false;
     boolean replaced = ready && newIncarnation > incarnation;
     boolean astray = !ready && (connection != null || dialing) && resolver.isElsewhere(target);
     if (replaced || astray) {
@@ -245,6 +253,7 @@ final class PeerLink extends DialedLink {
     complain("cannot reach " + address + ": " + why);
     if (refused && inquestNs != null && !node.isConnected(id)) {
       inquestNs = null;
+      gone = true;
       node.receiver.gone(id);
     } else {
       node.receiver.unreachable(id);
@@ -301,6 +310,7 @@ final class PeerLink extends DialedLink {
     backoff.reset();
     attempt = 0;
     inquestNs = null;
+    gone = false;
     boolean stays = resolver.staysAt(target);
     if (stays) {
       resolver.reachedAt(target);
@@ -326,9 +336,11 @@ final class PeerLink extends DialedLink {
 
   /** See {@link NettyTransport#connectAhead}. On the event loop. */
   void connectAhead() {
-    NettyRequestChannel channel = node.connectsAhead && ready && !isOver() ? node.requestChannel(id) : null;
-    if (channel != null) {
-      channel.dial();
+    for (NodeContext.Lane lane : NodeContext.lanes(id)) {
+      NettyRequestChannel channel = node.connectsAhead && ready && !isOver() ? node.requestChannel(lane) : null;
+      if (channel != null) {
+        channel.dial();
+      }
     }
   }
 

@@ -364,6 +364,58 @@ class RequestTest {
     assertThat(all).extracting(node -> node.transport.stats().clients()).containsExactly(0, 1, 1);
   }
 
+  /** Two members. The second one never answers a request of one byte, and echoes all others. */
+  private List<TestNode> membersWith(UnaryOperator<TransportConfig> limits) {
+    RequestHandler handler =
+        (body, timeoutMs, reply) -> {
+          if (body.length == 1) {
+            unanswered.add(reply);
+          } else {
+            reply.send(body);
+          }
+        };
+    List<TestNode> nodes = List.of(TestNode.start(1, limits), TestNode.start(2, limits, handler));
+    open.addAll(nodes);
+    nodes.forEach(node -> node.transport.updatePeers(TestNode.peers(nodes)));
+    return nodes;
+  }
+
+  @Test
+  void controlRequestsPassWhenForwardedRequestsHaveReachedEveryLimit() {
+    List<TestNode> nodes =
+        membersWith(config -> config.withLimits(config.limits().withMaxClients(1).withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
+    NettyTransport member = nodes.getFirst().transport;
+    List<CompletableFuture<byte[]>> stuck = List.of(failing(nodes.getFirst()), failing(nodes.getFirst()));
+    await().until(() -> unanswered.size() == stuck.size());
+
+    assertFailed(member.requestChannel(2).request(new byte[9], LONG), Reason.OVERLOADED, false);
+    assertThat(member.controlChannel(2).request(new byte[9], LONG).join()).hasSize(9);
+  }
+
+  @Test
+  void aControlConnectionOfAStrangerCountsAsAClient() {
+    TestNode server = echo();
+    TestNode stranger = TestNode.start(2, UnaryOperator.identity());
+    open.add(stranger);
+    stranger.transport.updatePeers(TestNode.peers(List.of(server, stranger)));
+
+    assertThat(stranger.transport.controlChannel(1).request(new byte[9], LONG).join()).hasSize(9);
+    assertThat(server.transport.stats().clients()).isOne();
+  }
+
+  @Test
+  void aKilledMemberIsGoneAndDisconnected() {
+    List<TestNode> nodes = membersWith(UnaryOperator.identity());
+    NettyTransport survivor = nodes.getFirst().transport;
+    await().until(() -> survivor.disconnectedPeers() == 0 && survivor.isConnected(2));
+    assertThat(survivor.isGone(2)).isFalse();
+
+    nodes.getLast().transport.kill();
+
+    await().until(() -> survivor.isGone(2));
+    assertThat(survivor.disconnectedPeers()).isOne();
+  }
+
   private static CompletableFuture<byte[]> failing(TestNode node) {
     return node.transport.requestChannel(2).request(new byte[1], LONG);
   }
