@@ -85,6 +85,17 @@ public interface Effect<T extends @Nullable Object> {
   }
 
   /**
+   * Runs the body on a platform thread instead of a virtual thread. Use this for CPU-bound work and blocking native calls, which hold the
+   * carrier of a virtual thread and so delay other workflows.
+   *
+   * <p>A node runs at most four such bodies per processor at once, but at least eight; further ones wait in order. Timeouts start when the
+   * body does. The setting is not recorded in the journal, so any release may add or remove it.
+   */
+  default Effect<T> withPlatformThread() {
+    return this;
+  }
+
+  /**
    * Runs the effect, or takes its outcome from the journal.
    *
    * @throws SideEffectFailedException if the last attempt threw an exception, on every replica alike

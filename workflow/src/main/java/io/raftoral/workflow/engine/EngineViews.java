@@ -337,6 +337,12 @@ public final class EngineViews {
     return info != null && info.ownerSlot() != info.slot() && types.find(info.type(), info.version()) == null;
   }
 
+  /** The type of a workflow's latest run; empty if there is none. */
+  public String workflowType(String id) {
+    RunInfo info = reader.info(id);
+    return info == null ? "" : info.type();
+  }
+
   /** Whether {@link #forClients} has anything to do here. */
   public boolean resultsDiffer() {
     return types.resultsDiffer();

@@ -94,11 +94,23 @@ final class CommandAttempts {
     }
   }
 
+  /** Identifies the retries of a command. Repeated signals have different request IDs, but would get stuck in the same way. */
+  private record RetryKey(Class<?> command, String workflowId) {}
+
   private void here() {
+    RetryKey key = new RetryKey(request.getClass(), request.workflowId());
+    String stuckAt = threads.stuckWorkers().location(key);
+    if (stuckAt != null) {
+      // Each retry would leak one more thread.
+      String why = "an earlier attempt of " + request.shown() + " is stuck on " + members.self().name() + " at " + stuckAt;
+      finishOrRepeat(new Answer.Refused(Refusal.UNAVAILABLE, why));
+      return;
+    }
     boolean before = maybeExecuted;
     maybeExecuted = true;
     boolean underWay =
         threads.tryWork(
+            key,
             answer,
             () -> {
               Futures.whenDone(

@@ -154,6 +154,11 @@ final class EngineReplica implements Replica {
     return !engine.ownership().owners().types().isEmpty() && engine.views().lacksCode(workflowId);
   }
 
+  @Override
+  public String workflowType(String workflowId) {
+    return engine.views().workflowType(workflowId);
+  }
+
   private long owner(int slot) {
     Ownership ownership = engine.ownership();
     Holder owner = ownership.owners().holder(slot);

@@ -79,6 +79,7 @@ final class NodeParts {
   private final ClockWatch clock;
   private final CertificateWatch certificates;
   private final PauseWatch pauses;
+  private final UserCodeWatch userCode;
   private final EngineReplica replica;
 
   /** How other nodes are asked, by their numbers. */
@@ -154,6 +155,7 @@ final class NodeParts {
               "pause watch",
               new PauseWatch(settings.name(), settings.electionTimeout(), engine.latencies()),
               PauseWatch::close);
+      userCode = open("user code watch", new UserCodeWatch(runtime, engine, group, members, requestThreads), UserCodeWatch::close);
       replica =
           new EngineReplica(
               engine, group, members, changes, directory.identity(), disk, clock, certificates, transport, console,
@@ -179,6 +181,7 @@ final class NodeParts {
       disk.begin();
       certificates.begin();
       pauses.begin();
+      userCode.begin();
       new Reports(members.self(), engine, server, requestThreads).begin(!settings.join().isEmpty());
       new RejoinReport(members, group, requestThreads).begin();
       refresher.start();
@@ -237,6 +240,7 @@ final class NodeParts {
     NodeAssembly.safely("kill", "clock watch", clock::close);
     NodeAssembly.safely("kill", "certificate watch", certificates::close);
     NodeAssembly.safely("kill", "pause watch", pauses::close);
+    NodeAssembly.safely("kill", "user code watch", userCode::close);
     NodeAssembly.safely("kill", "engine", engine::kill);
     NodeAssembly.safely("kill", "state store", stateStore::abandon);
     NodeAssembly.safely("kill", "runtime", runtime::close);

@@ -8,6 +8,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class ReadRequests {
   /** How soon a page is tried again whose runs were not all known yet. */
   private static final long AGAIN_MS = 5;
+
+  private static final String NOT_CONFIRMED = "no leader confirmed the read in time";
 
   private final Replica replica;
   private final Members members;
@@ -39,15 +42,8 @@ final class ReadRequests {
   /** Answers by the deadline. */
   void answer(RequestServer.Pending asked) {
     switch (asked.request()) {
-      case Request.Read read ->
-          read(
-              asked,
-              () -> {
-                if (!asked.forwarded() && read instanceof Request.Query query && others.answers(query, asked)) {
-                  return null;
-                }
-                return own(read, asked);
-              });
+      case Request.Query query -> query(query, asked);
+      case Request.Read read -> read(asked, () -> own(read, asked));
       case Request.Wait wait -> await(wait, asked);
       case Request.Replicas replicas -> {
         atDeadline(asked, "the nodes were not asked in time");
@@ -72,6 +68,21 @@ final class ReadRequests {
       case Request.Command _, Request.Strict _, Request.OfOwner _ ->
           throw new IllegalArgumentException(asked.request() + " does more than to read");
     }
+  }
+
+  /** A query runs application code, so it gets a thread of the {@link QueryExecutor}. */
+  private void query(Request.Query query, RequestServer.Pending asked) {
+    QueryExecutor.QueryCall call = threads.queries().new QueryCall(query, asked.deadline(), asked.answer());
+    threads.atDeadline(asked.deadline(), asked.answer(), () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> late(NOT_CONFIRMED)));
+    afterBarrier(
+        asked,
+        () -> {
+          if (asked.forwarded() || !others.answers(query, asked)) {
+            call.submit(replica.workflowType(query.workflowId()), () -> replica.read(query));
+          }
+          return null;
+        },
+        0);
   }
 
   private void backup(Request.TakeBackup backup, RequestServer.Pending asked) {
@@ -184,7 +195,7 @@ final class ReadRequests {
   }
 
   private void read(RequestServer.Pending asked, Supplier<@Nullable Answer> reading) {
-    atDeadline(asked, "no leader confirmed the read in time");
+    atDeadline(asked, NOT_CONFIRMED);
     afterBarrier(asked, reading, 0);
   }
 
@@ -206,10 +217,11 @@ final class ReadRequests {
   }
 
   private void atDeadline(RequestServer.Pending asked, String why) {
-    threads.atDeadline(
-        asked.deadline(),
-        asked.answer(),
-        () -> new Answer.Refused(Refusal.NO_LEADER, members.self().name() + ": " + why));
+    threads.atDeadline(asked.deadline(), asked.answer(), () -> late(why));
+  }
+
+  private Answer late(String why) {
+    return new Answer.Refused(Refusal.NO_LEADER, members.self().name() + ": " + why);
   }
 
   private static <T> void settle(CompletableFuture<T> future, RequestServer.Pending asked, Function<T, Answer> view) {

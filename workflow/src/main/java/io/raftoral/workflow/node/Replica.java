@@ -51,6 +51,11 @@ interface Replica {
     return false;
   }
 
+  /** The type of a workflow's latest run; empty if there is none. Reads the disk. */
+  default String workflowType(String workflowId) {
+    return "";
+  }
+
   /** Answers the process of another node that acts for workflows. */
   CompletableFuture<Answer> serve(Request.OfOwner request);
 

@@ -35,6 +35,8 @@ final class RequestThreads implements AutoCloseable {
 
   private final ScheduledThreadPoolExecutor timer;
   private final Workers workers;
+  private final StuckWorkers stuckWorkers;
+  private final QueryExecutor queries;
 
   /** Takes the timer's lock in the place of virtual threads. Bounded as requests are: each has a few timers at a time. */
   private final Workers setter;
@@ -51,11 +53,24 @@ final class RequestThreads implements AutoCloseable {
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     workers = new Workers(WORKERS, maxWaiting, Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
     setter = Workers.occasional(Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
+    stuckWorkers = new StuckWorkers(workers);
+    queries = new QueryExecutor(name, this);
+    var _ = timer.scheduleWithFixedDelay(stuckWorkers::check, StuckWorkers.CHECK_MS, StuckWorkers.CHECK_MS, TimeUnit.MILLISECONDS);
   }
 
   /** For what may block on the disk. Rejects more than the bound. */
   Executor workers() {
-    return workers;
+    return task -> workers.execute(() -> stuckWorkers.run(null, task));
+  }
+
+  /** Runs the code of queries. */
+  QueryExecutor queries() {
+    return queries;
+  }
+
+  /** Knows which request threads are stuck in application code. */
+  StuckWorkers stuckWorkers() {
+    return stuckWorkers;
   }
 
   /** Runs {@code task} on a thread that may block; what it returns is the answer, unless that is null. */
@@ -67,22 +82,28 @@ final class RequestThreads implements AutoCloseable {
 
   /** Runs {@code task} in the same way; false, and nothing was done, if too many requests wait for a thread. */
   boolean tryWork(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+    return tryWork(null, answer, task);
+  }
+
+  /** The same, with a key for {@link StuckWorkers#location}. */
+  boolean tryWork(@Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
-      workers.execute(
-          () -> {
-            try {
-              Answer result = answer.isDone() ? null : task.get();
-              if (result != null) {
-                answer.complete(result);
-              }
-            } catch (RuntimeException | Error e) {
-              // Errors too: the code of a user's input class may throw them, and the caller should not wait in vain.
-              answer.complete(refusal(e));
-            }
-          });
+      workers.execute(() -> stuckWorkers.run(key, () -> complete(answer, task)));
       return true;
     } catch (RejectedExecutionException e) {
       return false;
+    }
+  }
+
+  private static void complete(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+    try {
+      Answer result = answer.isDone() ? null : task.get();
+      if (result != null) {
+        answer.complete(result);
+      }
+    } catch (RuntimeException | Error e) {
+      // Errors too: the code of a user's input class may throw them, and the caller should not wait in vain.
+      answer.complete(refusal(e));
     }
   }
 
@@ -153,6 +174,7 @@ final class RequestThreads implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     workers.shutdown();
+    queries.close();
     setter.shutdown();
   }
 }

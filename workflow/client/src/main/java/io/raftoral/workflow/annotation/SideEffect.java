@@ -48,6 +48,13 @@ public @interface SideEffect {
   String heartbeatTimeout() default "";
 
   /**
+   * Whether the method runs on a platform thread instead of a virtual thread. Set this for CPU-bound work and blocking native calls.
+   *
+   * @see io.raftoral.workflow.Effect#withPlatformThread
+   */
+  boolean platformThread() default false;
+
+  /**
    * The name of a queue whose limits hold for the effect, in the whole cluster; see {@link io.raftoral.workflow.Effect#withLimit(String)}.
    * Empty for none.
    */

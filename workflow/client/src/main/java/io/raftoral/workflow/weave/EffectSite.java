@@ -52,6 +52,7 @@ final class EffectSite {
   private final @Nullable Duration timeout;
   private final @Nullable Duration totalTimeout;
   private final @Nullable Duration heartbeatTimeout;
+  private final boolean platformThread;
 
   /** Without its key; null for none. */
   private final @Nullable QueueEntry limit;
@@ -82,6 +83,7 @@ final class EffectSite {
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
+    platformThread = annotation.platformThread();
     limit = entry(shown, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
     exceptions = new Rebuilder(owner.getClassLoader());
     parameters = method.getParameterCount() == 0 ? null : new ArgumentPrints.Site(shown, method);
@@ -292,6 +294,9 @@ final class EffectSite {
     }
     if (heartbeatTimeout != null) {
       effect = effect.withHeartbeatTimeout(heartbeatTimeout);
+    }
+    if (platformThread) {
+      effect = effect.withPlatformThread();
     }
     if (verifier != null) {
       effect = effect.withVerify(lost -> verified(verifier, arguments));

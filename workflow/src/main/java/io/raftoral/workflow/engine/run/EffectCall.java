@@ -97,6 +97,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   private long totalTimeoutMs = NO_LIMIT;
 
   private Consumer<T> noOp = ignored -> {};
+  private boolean platformThread;
 
   /** With what it is called, for people; null if that is not recorded. */
   private @Nullable RecordedInput input;
@@ -125,6 +126,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     changed.limit = limit;
     changed.verifier = verifier;
     changed.noOp = noOp;
+    changed.platformThread = platformThread;
     changed.arguments = arguments;
     changed.input = input;
     change.accept(changed);
@@ -179,6 +181,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   @Override
   public Effect<T> withVerify(EffectVerifier<T> changed) {
     return with(call -> call.verifier = changed);
+  }
+
+  @Override
+  public Effect<T> withPlatformThread() {
+    return with(call -> call.platformThread = true);
   }
 
   @Override
@@ -434,7 +441,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       if (number == 1 && input != null) {
         shownInput = input.json(context, name);
       }
-      return limit == null ? run(null, 0) : runInQueue(limit);
+      return limit == null ? runWhenThreadIsFree(null, 0) : runInQueue(limit);
     }
 
     /** Waits for a place of a queue, and runs. */
@@ -458,7 +465,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         branch.effects().awaits(null);
         return asked.isGiven() || branch.scope().pendingCancel() == null
             // Another process may have waited for it before.
-            ? run(asked, context.services().clock().nowMs() - sinceMs)
+            ? runWhenThreadIsFree(asked, context.services().clock().nowMs() - sinceMs)
             : cancelledInQueue();
       } catch (Incarnation.ThreadDiscarded discarded) {
         if (!begun) {
@@ -470,6 +477,20 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           branch.effects().awaits(null);
           asked.giveBack();
         }
+      }
+    }
+
+    /** Runs here, after waiting for a platform thread if the body needs one. That wait does not count towards timeouts. */
+    private Outcome runWhenThreadIsFree(Places.@Nullable Asked asked, long waitedMs) {
+      if (!platformThread) {
+        return run(asked, waitedMs);
+      }
+      long requestedMs = context.services().clock().nowMs();
+      try (EngineRuntime.PlatformPermit permit = context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
+        handleUntil(() -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+        return branch.scope().pendingCancel() == null
+            ? run(asked, waitedMs + context.services().clock().nowMs() - requestedMs)
+            : cancelledInQueue();
       }
     }
 
@@ -655,9 +676,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             progress.end();
             branch.effects().returned(running, thrown.get() != null);
           };
-      if (!signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
+      boolean platform = platformThread && cancellable;
+      if (platform || !signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
         // Other branches must not be rebuilt for one whose thread does not come back, and a verifier is not to begin anew.
-        beside(running, work);
+        beside(running, platform, work);
       } else {
         work.run();
       }
@@ -678,9 +700,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /** Runs it on a thread of its own, while this one handles what comes. */
-    private void beside(EffectSlot.RunningEffect running, Runnable work) {
+    private void beside(EffectSlot.RunningEffect running, boolean platform, Runnable work) {
       InheritedVariables inherited = branch.scope().inherited();
-      branch.effects().runBeside(running, context.workflowId() + "/" + name, () -> inherited.run(work));
+      branch.effects().runBeside(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
       handleUntil(running::isOver, false);
     }
 

@@ -223,24 +223,21 @@ final class EffectSlot {
   }
 
   /** Runs an effect that has begun on a thread of its own, and tells the branch's when it is over. */
-  void runBeside(RunningEffect effect, String name, Runnable body) {
+  void runBeside(RunningEffect effect, String name, boolean platform, Runnable body) {
+    Runnable task =
+        () -> {
+          if (isWanted(effect)) {
+            branch.lend(body);
+          } else {
+            returned(effect, false);
+          }
+          try (ShortLock _ = host.hold()) {
+            effect.over = true;
+            branch.wakeUp();
+          }
+        };
     try (ShortLock _ = host.hold()) {
-      effect.beside =
-          services
-              .runtime()
-              .spawn(
-                  name,
-                  () -> {
-                    if (isWanted(effect)) {
-                      branch.lend(body);
-                    } else {
-                      returned(effect, false);
-                    }
-                    try (ShortLock _ = host.hold()) {
-                      effect.over = true;
-                      branch.wakeUp();
-                    }
-                  });
+      effect.beside = platform ? services.runtime().spawnPlatform(name, task) : services.runtime().spawn(name, task);
       if (effect.cancelled || effect.timedOut) {
         effect.beside.interrupt();
         clearInterrupt();
@@ -465,6 +462,9 @@ final class EffectSlot {
       effect.left = true;
       effect.progress.leave();
       services.lease().leftToItself();
+      if (effect.beside != null) {
+        effect.beside.discard(false);
+      }
     }
   }
 

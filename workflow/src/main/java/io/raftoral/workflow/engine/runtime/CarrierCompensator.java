@@ -2,8 +2,8 @@ package io.raftoral.workflow.engine.runtime;
 
 import io.raftoral.proto.log.QueuedLog;
 import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,18 +11,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
+import java.util.concurrent.atomic.AtomicInteger;
 import jdk.management.VirtualThreadSchedulerMXBean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps virtual threads going while applications' code holds their carriers. Java has as many carriers as processors, and a
- * virtual thread gives its own back when it waits, but not while it computes, reads a file or is in native code: on two
- * processors two such threads stop every other one. So a thread that holds a carrier for long is compensated for: Java gets one carrier
- * more, until it lets go. {@link CarrierNeed} says when.
+ * Keeps virtual threads running while application code holds their carriers. The JVM has one carrier per processor, and a virtual
+ * thread keeps its carrier while it computes, reads a file or runs native code: on two processors, two such threads stop all others.
+ * This class raises the scheduler's parallelism by one for each carrier that is held for long. {@link CarrierNeed} decides when.
  *
- * <p>Carriers belong to the whole process, and so does the one instance of this class. Any thread.
+ * <p>Side effects register through {@link #lend}. All other code, whether a workflow's or the host application's, is found by sampling
+ * the carriers when a probe thread is late, so it pays nothing. At most one probe thread exists at a time.
+ *
+ * <p>Carriers belong to the process, so there is one instance. Thread-safe.
  */
 final class CarrierCompensator {
   static final CarrierCompensator OF_PROCESS = new CarrierCompensator();
@@ -30,31 +32,32 @@ final class CarrierCompensator {
   private static final Logger LOG = QueuedLog.of(CarrierCompensator.class);
   private static final long IDLE_SECONDS = 10;
 
-  private static final int MAX_TRIES = 4_096;
-
-  /** How many carriers Java allows, unless told otherwise. */
-  private static final int MOST_CARRIERS = 256;
-
-  private final Set<Lodger> guests = ConcurrentHashMap.newKeySet();
+  private final Set<EffectGuest> effects = ConcurrentHashMap.newKeySet();
+  private final Map<Long, Thread> runaways = new ConcurrentHashMap<>();
+  private final AtomicInteger openRuntimes = new AtomicInteger();
   private final AtomicBoolean watching = new AtomicBoolean();
   private final ScheduledThreadPoolExecutor watch =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("raftoral-carriers").factory());
 
-  // Confined to the watch's thread.
+  private volatile boolean probeRan = true;
+
+  /** The threads that cause starvation; null while there is none. */
+  private volatile @Nullable List<CarrierHolder> starvedBy;
+
+  // Confined to the watch thread.
   private @Nullable VirtualThreadSchedulerMXBean scheduler;
   private final CarrierNeed need = new CarrierNeed();
+  private final StarvationDetector detector = new StarvationDetector();
+  private Map<Carriers.Mount, CarrierNeed.Guest> mounted = Map.of();
   private int more;
 
-  /** How many threads were started last to see whether any gets a carrier. */
-  private int tries = 1;
+  /** A virtual thread that has held its carrier for long. */
+  record CarrierHolder(String threadName, boolean runsEffect) {}
 
-  /** Whether one of them has got one. */
-  private volatile boolean answered = true;
-
-  private static final class Lodger extends CarrierNeed.Guest {
+  private static final class EffectGuest extends CarrierNeed.Guest {
     private final Thread thread = Thread.currentThread();
 
-    Lodger() {
+    EffectGuest() {
       super(System.nanoTime());
     }
 
@@ -69,21 +72,47 @@ final class CarrierCompensator {
     watch.allowCoreThreadTimeOut(true);
   }
 
-  /** Runs code that may hold the carrier of the calling thread. */
+  /** Watches the carriers at least until the matching {@link #detach}. */
+  void attach() {
+    openRuntimes.incrementAndGet();
+    startWatching();
+  }
+
+  void detach() {
+    openRuntimes.decrementAndGet();
+  }
+
+  /** Runs a side effect, which may hold the carrier of the calling thread. */
   void lend(Runnable body) {
     if (!Thread.currentThread().isVirtual()) {
       body.run();
       return;
     }
-    Lodger guest = new Lodger();
-    guests.add(guest);
-    if (!watching.get() && watching.compareAndSet(false, true)) {
-      again();
-    }
+    EffectGuest guest = new EffectGuest();
+    effects.add(guest);
+    startWatching();
     try {
       body.run();
     } finally {
-      guests.remove(guest);
+      effects.remove(guest);
+    }
+  }
+
+  /** Declares that a thread may never end. Its carrier is replaced without the usual delay. */
+  void markRunaway(Thread thread) {
+    if (thread.isVirtual() && thread.getState() == Thread.State.RUNNABLE) {
+      runaways.put(thread.threadId(), thread);
+    }
+  }
+
+  /** The threads that starve all other virtual threads; null if these run. */
+  @Nullable List<CarrierHolder> starvedBy() {
+    return starvedBy;
+  }
+
+  private void startWatching() {
+    if (!watching.get() && watching.compareAndSet(false, true)) {
+      again();
     }
   }
 
@@ -93,68 +122,88 @@ final class CarrierCompensator {
 
   private void look() {
     try {
-      long nowNanos = System.nanoTime();
-      List<Lodger> old = guests.stream().filter(guest -> nowNanos - guest.sinceNanos >= CarrierNeed.HELD_NANOS).toList();
-      old.forEach(Lodger::look);
-      boolean free = answered;
-      if (more > 0 || !old.isEmpty() && (!free || old.stream().anyMatch(guest -> guest.runs))) {
-        int usual = scheduler().getParallelism() - more;
-        have(usual, need.look(old, cpuNanos(), usual, free, nowNanos));
-      }
-      if (!old.isEmpty()) {
-        probe();
-      }
+      sample();
     } catch (RuntimeException | LinkageError unable) {
-      // A runtime without the module jdk.management, or with carriers of its own.
-      LOG.warn("Code that holds its thread for long may hold up workflows: Java does not say how many carriers it has", unable);
+      // A runtime without the module jdk.management, or with a custom scheduler.
+      LOG.warn("Code that holds its carrier thread for long may stall workflows: this JVM does not expose its carriers", unable);
+      starvedBy = null;
       return;
+    } catch (InterruptedException | OutOfMemoryError e) {
+      LOG.debug("Could not sample the carrier threads; trying again", e);
     }
-    if (guests.isEmpty() && more == 0) {
+    if (isIdle() && more == 0 && starvedBy == null) {
       watching.set(false);
-      if (guests.isEmpty() || !watching.compareAndSet(false, true)) {
+      if (isIdle() || !watching.compareAndSet(false, true)) {
         return;
       }
     }
     again();
   }
 
-  /**
-   * Starts threads that tell whether a carrier is free. They also have new carriers begin: Java's scheduler (a {@code
-   * ForkJoinPool}) has one look for work only when a task comes into an empty queue, or into one that has to grow. Threads
-   * that start others have different queues, so each try is made by a fresh one, and with more tasks.
-   */
-  private void probe() {
-    Runnable answer = () -> answered = true;
-    if (answered) {
-      answered = false;
-      tries = 1;
-      Thread.startVirtualThread(answer);
-      return;
-    }
-    tries = Math.min(MAX_TRIES, 2 * tries);
-    int threads = tries;
-    Thread.ofPlatform()
-        .daemon()
-        .name("raftoral-carriers-probe")
-        .start(
-            () -> {
-              for (int i = 0; i < threads; i++) {
-                Thread.startVirtualThread(answer);
-              }
-            });
+  private boolean isIdle() {
+    return openRuntimes.get() == 0 && effects.isEmpty();
   }
 
-  /** The processor time of each carrier, by its id. */
-  private static Map<Long, Long> cpuNanos() {
-    ThreadGroup all = Thread.currentThread().getThreadGroup();
-    while (all.getParent() != null) {
-      all = all.getParent();
+  private void sample() throws InterruptedException {
+    long nowNanos = System.nanoTime();
+    runaways.values().removeIf(thread -> !thread.isAlive());
+    List<EffectGuest> old = effects.stream().filter(guest -> nowNanos - guest.sinceNanos >= CarrierNeed.HELD_NANOS).toList();
+    old.forEach(EffectGuest::look);
+    boolean free = probeRan;
+    if (more > 0 || !free || old.stream().anyMatch(guest -> guest.runs)) {
+      compensate(old, free, nowNanos);
+    } else {
+      mounted = Map.of();
+      report(true, false, List.of());
     }
-    Thread[] threads = new Thread[all.activeCount() + MOST_CARRIERS];
-    ThreadMXBean times = ManagementFactory.getThreadMXBean();
-    return Arrays.stream(threads, 0, all.enumerate(threads))
-        .filter(thread -> thread.getClass().getSimpleName().equals("CarrierThread"))
-        .collect(Collectors.toMap(Thread::threadId, thread -> times.getThreadCpuTime(thread.threadId())));
+    if (free) {
+      Thread probe = Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
+      probeRan = false;
+      probe.start();
+    }
+  }
+
+  private void compensate(List<EffectGuest> oldEffects, boolean free, long nowNanos) throws InterruptedException {
+    Carriers carriers = new Carriers();
+    Map<Long, Carriers.Mount> mounts = carriers.mounts();
+    Map<Long, EffectGuest> effectsByThread = new HashMap<>();
+    oldEffects.forEach(effect -> effectsByThread.put(effect.thread.threadId(), effect));
+
+    // Threads that are known to hold a carrier come first, so they are compensated before effects that may only wait for one.
+    List<CarrierNeed.Guest> guests = new ArrayList<>();
+    List<CarrierHolder> holders = new ArrayList<>();
+    Map<Carriers.Mount, CarrierNeed.Guest> before = mounted;
+    mounted = new HashMap<>();
+    for (Carriers.Mount mount : mounts.values()) {
+      CarrierNeed.Guest sampled = before.get(mount);
+      mounted.put(mount, sampled == null ? new CarrierNeed.Guest(nowNanos) : sampled);
+      if (sampled != null) {
+        sampled.runs = true;
+        EffectGuest effect = effectsByThread.remove(mount.threadId());
+        CarrierNeed.Guest guest = effect == null ? sampled : effect;
+        guest.isRunaway = runaways.containsKey(mount.threadId());
+        guests.add(guest);
+        if (!guest.isRunaway) {
+          holders.add(new CarrierHolder(mount.threadName(), effect != null));
+        }
+      }
+    }
+    int usual = scheduler().getParallelism() - more;
+    report(free, guests.size() == mounts.size() && guests.size() >= usual, holders);
+
+    guests.addAll(effectsByThread.values());
+    have(usual, need.look(guests, carriers.cpuNanos(), usual, free, nowNanos));
+    if (more > 0 && !free) {
+      carriers.activateSpare(() -> !probeRan);
+    }
+  }
+
+  private void report(boolean free, boolean allHeld, List<CarrierHolder> holders) {
+    if (!detector.sample(free, allHeld)) {
+      starvedBy = null;
+    } else if (!free && allHeld) {
+      starvedBy = List.copyOf(holders);
+    }
   }
 
   private VirtualThreadSchedulerMXBean scheduler() {
@@ -168,7 +217,7 @@ final class CarrierCompensator {
 
   private void have(int usual, int wanted) {
     if (wanted != more) {
-      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(usual, MOST_CARRIERS));
+      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(usual, Carriers.DEFAULT_MAX));
       more = Math.max(0, Math.min(wanted, most - usual));
       scheduler().setParallelism(usual + more);
     }

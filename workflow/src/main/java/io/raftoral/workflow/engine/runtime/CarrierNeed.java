@@ -24,6 +24,9 @@ final class CarrierNeed {
 
   private static final int SLOWER = 4;
 
+  /** Carriers added per step, at least. With one per step, eight CPU-bound threads would stall a single core for a quarter of an hour. */
+  private static final int MIN_BATCH = 2;
+
   /** Seven minutes at most until there are more: code that computes for ever does not stop all workflows for ever. */
   private static final int MAX_STEPS = 6;
 
@@ -52,6 +55,9 @@ final class CarrierNeed {
     /** Whether it was interrupted, and has not taken notice. */
     boolean isInterrupted;
 
+    /** Whether it is known to be stuck or leaked, so that waiting for its end is pointless. */
+    boolean isRunaway;
+
     private int deafLooks;
     private boolean isCompensated;
 
@@ -73,18 +79,19 @@ final class CarrierNeed {
    */
   int look(Collection<? extends Guest> guests, Map<Long, Long> cpuNanos, int usual, boolean anyFree, long nowNanos) {
     computing = computing(cpuNanos, usual);
-    double steps = Math.clamp((double) computing / usual - 1, 0, MAX_STEPS);
+    int batch = Math.max(usual, MIN_BATCH);
+    double steps = Math.clamp((double) computing / batch - 1, 0, MAX_STEPS);
     double limitNanos = HELD_NANOS * Math.pow(SLOWER, steps);
     int held = 0;
     int waiting = 0;
     // No more can have carriers that are not made up for: the others wait for one, and may be as old as they like.
-    int unknown = more == 0 || nowNanos - grownNanos >= limitNanos ? usual : 0;
+    int unknown = more == 0 || nowNanos - grownNanos >= limitNanos ? batch : 0;
     for (Guest guest : guests) {
       guest.deafLooks = guest.runs && guest.isInterrupted ? guest.deafLooks + 1 : 0;
       if (!guest.runs) {
         guest.isCompensated = false;
         waiting++;
-      } else if (guest.deafLooks >= MAX_DEAF_LOOKS) {
+      } else if (guest.isRunaway || guest.deafLooks >= MAX_DEAF_LOOKS) {
         guest.isCompensated = true;
       } else if (!guest.isCompensated && unknown > 0 && nowNanos - guest.sinceNanos >= limitNanos) {
         guest.isCompensated = true;

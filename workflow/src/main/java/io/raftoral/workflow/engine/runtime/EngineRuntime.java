@@ -31,6 +31,38 @@ public interface EngineRuntime {
    */
   EngineThread spawn(String name, Runnable body);
 
+  /** Like {@link #spawn}, but on a platform thread. The caller must hold a {@linkplain #requestPlatformPermit permit}. */
+  default EngineThread spawnPlatform(String name, Runnable body) {
+    return spawn(name, body);
+  }
+
+  /**
+   * Requests a permit to run a side effect on a platform thread, without blocking.
+   *
+   * @param onGranted called if the permit is granted after this method has returned
+   */
+  default PlatformPermit requestPlatformPermit(Runnable onGranted) {
+    return new PlatformPermit() {
+      @Override
+      public boolean isGranted() {
+        return true;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  /** A request for a platform thread. */
+  interface PlatformPermit extends AutoCloseable {
+    /** Whether the thread may be started. */
+    boolean isGranted();
+
+    /** Releases the permit or withdraws the request. The caller must not hold a run's lock. */
+    @Override
+    void close();
+  }
+
   /**
    * Parks the calling thread until it is woken. A wake that came before is not lost; returning without one is allowed.
    * Clears an interrupt that was pending.
@@ -94,6 +126,16 @@ public interface EngineRuntime {
 
     /** Where it is; empty if it has ended. */
     StackTraceElement[] stackTrace();
+
+    /**
+     * Declares that the thread's result is no longer needed. If the thread does not end soon, it is reported as leaked.
+     *
+     * @param mayInterrupt whether to interrupt it then; false for a side effect, whose interrupt the engine sends itself
+     */
+    default void discard(boolean mayInterrupt) {}
+
+    /** Declares that the thread is stuck in workflow code and may never release its carrier. */
+    default void markStuck() {}
   }
 
   /** A task that may still be called off. */

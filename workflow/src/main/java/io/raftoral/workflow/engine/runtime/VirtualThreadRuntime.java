@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.runtime;
 
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
@@ -8,6 +9,7 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +22,17 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   /** Workflows make tokens of it that must not be guessed. */
   private static final SecureRandom RANDOM = new SecureRandom();
 
+  /** How many side effects may run on platform threads at once. */
+  private static final int PLATFORM_THREADS = Math.max(8, 4 * Runtime.getRuntime().availableProcessors());
+
   private final String name;
   private final LongSupplier wallClock;
   private final ForkJoinPool timers;
   private final ExecutorService background;
   private final @Nullable VirtualThreadRuntime steady;
+  private final PlatformPermits platformPermits = new PlatformPermits(PLATFORM_THREADS);
+  private final LeakedThreads leakedThreads;
+  private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
    * A runtime of its own for one node.
@@ -47,6 +55,8 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     this.wallClock = wallClock;
     timers = timers(name + "-timers");
     background = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name + "-background").factory());
+    leakedThreads = new LeakedThreads(this);
+    CarrierCompensator.OF_PROCESS.attach();
   }
 
   /**
@@ -94,7 +104,38 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   @Override
   public EngineThread spawn(String threadName, Runnable body) {
-    return new VirtualThread(Thread.ofVirtual().name(name + "/" + threadName).start(body));
+    return new TrackedThread(Thread.ofVirtual(), threadName, body).start();
+  }
+
+  @Override
+  public EngineThread spawnPlatform(String threadName, Runnable body) {
+    return new TrackedThread(Thread.ofPlatform().daemon(), threadName, body).start();
+  }
+
+  @Override
+  public PlatformPermit requestPlatformPermit(Runnable onGranted) {
+    return platformPermits.request(onGranted);
+  }
+
+  /** The threads of this runtime that were discarded and do not end. */
+  public LeakedThreads leakedThreads() {
+    return leakedThreads;
+  }
+
+  /** Why virtual threads get no carrier; null if they do. */
+  public @Nullable Starvation starvation() {
+    List<CarrierCompensator.CarrierHolder> holders = CarrierCompensator.OF_PROCESS.starvedBy();
+    if (holders == null) {
+      return null;
+    }
+    long effects = holders.stream().filter(CarrierCompensator.CarrierHolder::runsEffect).count();
+    long workflows = holders.stream().filter(holder -> !holder.runsEffect() && holder.threadName().startsWith(name + "/")).count();
+    long host = holders.size() - effects - workflows;
+    Starvation.Cause cause =
+        workflows >= Math.max(effects, host)
+            ? Starvation.Cause.WORKFLOW_CODE
+            : effects >= host ? Starvation.Cause.SIDE_EFFECTS : Starvation.Cause.HOST_THREADS;
+    return new Starvation(cause, holders.stream().map(CarrierCompensator.CarrierHolder::threadName).sorted().toList());
   }
 
   @Override
@@ -111,7 +152,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     try {
       Future<?> future = timers.schedule(task, Math.max(0, delayMs), TimeUnit.MILLISECONDS);
       return () -> future.cancel(false);
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException stopped) {
       // The node is going down; nothing that would have run later matters to it.
       return () -> {};
     }
@@ -131,7 +172,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   public void background(Runnable task) {
     try {
       background.execute(task);
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException stopped) {
       // As above.
     }
   }
@@ -139,6 +180,9 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   /** Stops timers and background work. Other threads are not touched. */
   @Override
   public void close() {
+    if (closed.compareAndSet(false, true)) {
+      CarrierCompensator.OF_PROCESS.detach();
+    }
     timers.shutdownNow();
     background.shutdown();
     if (steady != null) {
@@ -146,7 +190,50 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     }
   }
 
-  private record VirtualThread(Thread thread) implements EngineThread {
+  private final class TrackedThread implements EngineThread, Runnable {
+    private final Thread thread;
+    private final Runnable body;
+    private volatile boolean discarded;
+    private volatile boolean ended;
+
+    TrackedThread(Thread.Builder builder, String threadName, Runnable body) {
+      this.body = body;
+      thread = builder.name(name + "/" + threadName).unstarted(this);
+    }
+
+    TrackedThread start() {
+      thread.start();
+      return this;
+    }
+
+    @Override
+    public void run() {
+      try {
+        body.run();
+      } finally {
+        ended = true;
+        if (discarded) {
+          leakedThreads.ended(thread);
+        }
+      }
+    }
+
+    @Override
+    public void discard(boolean mayInterrupt) {
+      if (!ended && !discarded) {
+        discarded = true;
+        leakedThreads.discarded(thread, mayInterrupt);
+        if (ended) {
+          leakedThreads.ended(thread);
+        }
+      }
+    }
+
+    @Override
+    public void markStuck() {
+      CarrierCompensator.OF_PROCESS.markRunaway(thread);
+    }
+
     @Override
     public void wake() {
       LockSupport.unpark(thread);

@@ -1,0 +1,59 @@
+package io.raftoral.workflow.engine.runtime;
+
+import io.raftoral.workflow.base.ApplicationFrames;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Interprets the stack traces of threads that run application code. */
+public final class ThreadStacks {
+  private static final List<String> JDK = List.of("java.", "jdk.", "sun.");
+
+  /** The engine, and the libraries that it calls. */
+  private static final List<String> ENGINE =
+      List.of(
+          "io.raftoral.workflow.engine.run.",
+          "io.raftoral.workflow.engine.runtime.",
+          "io.raftoral.workflow.engine.state.",
+          "io.raftoral.workflow.base.",
+          "io.raftoral.workflow.payload.",
+          "io.raftoral.workflow.wire.",
+          "io.raftoral.proto.",
+          "com.google.protobuf.",
+          "tools.jackson.");
+
+  private ThreadStacks() {}
+
+  /** Whether a frame belongs to the engine or a library that it calls. */
+  public static boolean isEngine(StackTraceElement frame) {
+    return ENGINE.stream().anyMatch(frame.getClassName()::startsWith);
+  }
+
+  /** Whether the innermost frame outside the JDK is application code. */
+  public static boolean isInApplicationCode(StackTraceElement[] stack) {
+    return innermostOutsideJdk(stack).filter(frame -> !isEngine(frame)).isPresent();
+  }
+
+  /** Whether a virtual thread has not started, or gave up its carrier inside the engine. */
+  public static boolean isSuspendedInEngine(StackTraceElement[] stack) {
+    return stack.length == 0 || stack[0].getClassName().equals("java.lang.VirtualThread") && !isInApplicationCode(stack);
+  }
+
+  /** The innermost frame of application code. */
+  public static Optional<StackTraceElement> applicationFrame(StackTraceElement[] stack) {
+    return Arrays.stream(stack).filter(frame -> !isJdk(frame) && !isEngine(frame)).findFirst();
+  }
+
+  /** The innermost frame of application code, formatted for a message. */
+  public static String location(StackTraceElement[] stack) {
+    return applicationFrame(stack).map(ApplicationFrames::shown).orElse("an unknown location");
+  }
+
+  private static Optional<StackTraceElement> innermostOutsideJdk(StackTraceElement[] stack) {
+    return Arrays.stream(stack).filter(frame -> !isJdk(frame)).findFirst();
+  }
+
+  private static boolean isJdk(StackTraceElement frame) {
+    return JDK.stream().anyMatch(frame.getClassName()::startsWith);
+  }
+}
