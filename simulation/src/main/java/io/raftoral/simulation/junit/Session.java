@@ -464,10 +464,11 @@ final class Session {
 
   /** A replica cannot go on. If its code does something else than on the leader, that is what its author has to know. */
   private void blocked(int node, String workflowId, RunProblem problem) {
-    if (problem.kind() != RunProblem.Kind.DIVERGED) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "a replica of " + workflowId + " that goes on", problem.message());
-    } else {
+    if (problem.kind() == RunProblem.Kind.DIVERGED) {
       mistakes.diverged(node, workflowId, problem);
+    } else if (!Envelopes.reportsCodecFailure(problem.message())) {
+      // A replica that waits for the test's codec is no violation: it resumes by itself.
+      cluster.violated(Invariant.I9_JOURNAL, node, "a replica of " + workflowId + " that goes on", problem.message());
     }
   }
 

@@ -54,35 +54,38 @@ public final class AesGcm implements ValueCodec {
     this.compresses = compresses;
   }
 
-  /** Encrypts with these keys. */
+  /**
+   * Encrypts with a fixed set of keys.
+   *
+   * @throws ConfigurationException if there are no keys
+   */
   public static AesGcm of(EncryptionKeys keys) {
-    return of(() -> keys);
-  }
-
-  /** Encrypts with the keys that {@code keys} has at that moment: it is asked for each value, by many threads. */
-  public static AesGcm of(Supplier<EncryptionKeys> keys) {
-    return new AesGcm(keys, false);
+    return loadedNow(new LastValidKeys("the key set", () -> keys));
   }
 
   /**
-   * Encrypts with the keys in a file, which is read again when it has changed; see {@link EncryptionKeys#read}.
+   * Encrypts with the keys that a supplier provides. The supplier is called for every value, by many threads, so it should cache.
    *
-   * @throws ConfigurationException if it cannot be read now. What is wrong with it later keeps workflows waiting
+   * <p>If the supplier throws, returns null or no keys, stops naming a key that encrypts, or changes the bytes of that key, the codec logs
+   * a warning and uses the last valid keys. Until the supplier has provided valid keys once, the codec throws.
+   */
+  public static AesGcm of(Supplier<EncryptionKeys> keys) {
+    return new AesGcm(new LastValidKeys("the key supplier", keys::get), false);
+  }
+
+  /**
+   * Encrypts with the keys in a file, which is reloaded when it changes; see {@link EncryptionKeys#read}. If the file later becomes
+   * missing or invalid, the codec logs a warning and uses the last valid keys, as {@link #of(Supplier)} does.
+   *
+   * @throws ConfigurationException if the file cannot be read now, or contains no keys
    */
   public static AesGcm withKeysIn(Path file) {
-    ChangingFile<EncryptionKeys> changing = new ChangingFile<>(file, EncryptionKeys::read);
-    Supplier<EncryptionKeys> supplier =
-        () -> {
-          try {
-            return changing.call();
-          } catch (RaftoralException known) {
-            throw known;
-          } catch (Exception failed) {
-            throw new ConfigurationException("encryption keys: " + file + " cannot be read: " + failed, failed);
-          }
-        };
-    Objects.requireNonNull(supplier.get());
-    return of(supplier);
+    return loadedNow(new LastValidKeys(file.toString(), new ChangingFile<>(file, EncryptionKeys::read)));
+  }
+
+  private static AesGcm loadedNow(LastValidKeys keys) {
+    Objects.requireNonNull(keys.get());
+    return new AesGcm(keys, false);
   }
 
   /**

@@ -25,6 +25,9 @@ public final class EncryptionKeys {
   private static final String ENCRYPT = "encrypt";
   private static final String DECRYPT = "decrypt";
 
+  /** A 256-bit key that is cut off after this many Base64 characters decodes as a valid, but different, 128-bit key. */
+  private static final int UNPADDED_128_BIT_CHARS = 22;
+
   private final @Nullable String encrypting;
   private final Map<String, byte[]> keys;
 
@@ -64,19 +67,26 @@ public final class EncryptionKeys {
    * @throws ConfigurationException if it cannot be read, or two keys are to encrypt; keys are not quoted
    */
   public static EncryptionKeys read(Path file) {
-    List<String> lines;
+    String content;
     try {
-      lines = TextInput.read(file).lines().toList();
+      content = TextInput.read(file);
     } catch (TextInput.NotTextException wrong) {
       throw new ConfigurationException("encryption keys: " + wrong.in(file.toString()), wrong);
     } catch (IOException failed) {
       throw new ConfigurationException("encryption keys: " + file + " cannot be read: " + failed, failed);
     }
+    List<String> lines = content.lines().toList();
     EncryptionKeys read = NONE;
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (!line.isEmpty() && !line.startsWith("#")) {
-        read = read.with(file + ", line " + (i + 1), line.split("\\s+"));
+        String place = file + ", line " + (i + 1);
+        String[] words = line.split("\\s+");
+        read = read.with(place, words);
+        if (i == lines.size() - 1 && words[2].length() == UNPADDED_128_BIT_CHARS && content.endsWith(words[2])) {
+          throw new ConfigurationException(
+              "encryption keys: " + place + " ends in the middle of a key; if this is a complete 128-bit key, append \"==\"");
+        }
       }
     }
     return read;
@@ -90,7 +100,12 @@ public final class EncryptionKeys {
     try {
       key = Base64.getDecoder().decode(words[2]);
     } catch (IllegalArgumentException malformed) {
-      throw new ConfigurationException("encryption keys: " + place + ": key " + words[1] + " is no Base64");
+      throw new ConfigurationException("encryption keys: " + place + ": the key is not valid Base64");
+    }
+    // These messages do not quote the ID: if the columns are swapped, it is the key.
+    if (!SIZES.contains(key.length)) {
+      throw new ConfigurationException(
+          "encryption keys: " + place + ": the key has " + key.length * Byte.SIZE + " bits, and needs 128 or 256");
     }
     if (words[0].equals(DECRYPT)) {
       return withDecrypting(words[1], key);
@@ -109,6 +124,10 @@ public final class EncryptionKeys {
   /** The ids of all keys. */
   public List<String> ids() {
     return List.copyOf(keys.keySet());
+  }
+
+  boolean isEmpty() {
+    return keys.isEmpty();
   }
 
   /** A key, null if there is none of this id. */

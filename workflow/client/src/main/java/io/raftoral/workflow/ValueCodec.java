@@ -37,7 +37,11 @@ public interface ValueCodec {
     return true;
   }
 
-  /** Encodes a value; the same one may be something else each time. */
+  /**
+   * Encodes a value. The result may differ from call to call.
+   *
+   * <p>If this method or {@link #encodes} throws, nothing is stored: a workflow waits and retries, and a request is refused.
+   */
   Encoded encode(byte[] value);
 
   /**

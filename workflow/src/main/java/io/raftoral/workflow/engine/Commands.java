@@ -1,11 +1,13 @@
 package io.raftoral.workflow.engine;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
@@ -18,8 +20,10 @@ import io.raftoral.workflow.engine.run.WorkflowTypes;
 import io.raftoral.workflow.engine.schedule.Timings;
 import io.raftoral.workflow.engine.state.Applied;
 import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.engine.state.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -85,7 +89,7 @@ final class Commands {
       checkName("the id of a request", request.requestId());
     }
     return switch (request) {
-      case Request.Start start -> start(start, found);
+      case Request.Start start -> start(start, found, false);
       case Request.StartAgain again -> {
         byte[] json = opened("the value of signal " + again.signal(), again.signalJson());
         Command.StartAgain command = startAgain(again, json, found);
@@ -225,15 +229,18 @@ final class Commands {
    * The command for a start.
    *
    * @param known the run of the same id, null if there is none yet
+   * @param replacesKnown whether a new run takes the place of {@code known}; it must not inherit that run's ciphertext
    */
-  private Command.Start start(Request.Start start, @Nullable RunInfo known) {
+  private Command.Start start(Request.Start start, @Nullable RunInfo known, boolean replacesKnown) {
     String id = start.workflowId();
     Map<String, String> headers = headers(start);
     WorkflowType<?, ?> type =
         known == null ? startable(start.type(), start.version()) : type(start.type(), start.version());
     byte[] json = canonical(type, start.inputJson());
     byte[] input =
-        known != null && known.type().equals(type.name()) && sameInput(type, known.startInput(), json) ? known.startInput() : sealedInput(json);
+        known != null && !replacesKnown && known.type().equals(type.name()) && sameInput(type, known.startInput(), json)
+            ? known.startInput()
+            : sealedInput(json);
     return new Command.Start(clock.nowMs(), id, type.name(), type.version(), input, start.timeoutMs(), headers, start.delayMs());
   }
 
@@ -259,13 +266,27 @@ final class Commands {
     }
     checkSize(again.signal(), json);
     return new Command.StartAgain(
-        start(again.start(), known),
+        start(again.start(), known, known != null && replacesFinishedRun(again, known)),
         again.requestId(),
         again.reuse(),
         again.signal(),
         again.signal().isEmpty() ? json : sealedSignal(json),
         strict(again.strict() && !again.signal().isEmpty()),
         again.queue());
+  }
+
+  /** Whether the applier is certain to begin a new run in place of {@code known}. A child is kept while its parent may await it. */
+  private boolean replacesFinishedRun(Request.StartAgain again, RunInfo known) {
+    if (again.reuse() == IdReuse.NEVER) {
+      return false;
+    }
+    RunHead head = reader.headOrNull(known.slot(), known.run());
+    return head != null
+        && head.status().ended()
+        && head.status() != RunStatus.CONTINUED_AS_NEW
+        && (again.reuse() == IdReuse.IF_ENDED || head.status() != RunStatus.COMPLETED)
+        && known.origin().parent() == RunInfo.Origin.NOBODY
+        && !reader.request(known, again.requestId()).known();
   }
 
   /** The type that is meant, 0 being the newest version. */
@@ -368,7 +389,8 @@ final class Commands {
       before = config.envelopes().open("the input that is known", known);
     } catch (PayloadException withoutKey) {
       // It may come, and another node may have it.
-      throw unreadable(RefusedException.Code.UNAVAILABLE, withoutKey);
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot take the request: " + withoutKey.getMessage());
     }
     try {
       return Arrays.equals(canonical(type, before), json);
@@ -381,29 +403,21 @@ final class Commands {
 
   /** What a client has sent, as JSON. */
   private byte[] opened(String what, byte[] json) {
-    try {
-      return config.envelopes().open(what, json);
-    } catch (PayloadException withoutKey) {
-      throw unreadable(RefusedException.Code.BAD_REQUEST, withoutKey);
-    }
-  }
-
-  private RefusedException unreadable(RefusedException.Code code, PayloadException withoutKey) {
-    return new RefusedException(code, "node " + config.node() + " cannot take the request: " + withoutKey.getMessage());
+    return RequestValues.open(config.envelopes(), what, json);
   }
 
   /** An input as it is stored. No run begins in the clear where values are to be secret: it waits until all members can read them. */
   private byte[] sealedInput(byte[] json) {
-    if (!config.envelopes().seal()) {
-      return json;
+    byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
+    if (Envelopes.isSealed(stored)) {
+      capabilities.require(Format.THIRD, "storing values encrypted");
     }
-    capabilities.require(Format.THIRD, "storing values encrypted");
-    return config.envelopes().sealInput(json);
+    return stored;
   }
 
   /** The value of a signal as it is stored: its run may have begun before all members could read what is encrypted. */
   private byte[] sealedSignal(byte[] json) {
-    return capabilities.format() >= Format.THIRD ? config.envelopes().seal(json) : json;
+    return capabilities.format() >= Format.THIRD ? RequestValues.seal(config.envelopes()::seal, json) : json;
   }
 
   // ------------------------------------------------------------------------------------------- schedules
@@ -423,9 +437,11 @@ final class Commands {
     byte[] json = canonical(type, wanted.input());
     Schedule present = reader.schedule(wanted.id());
     byte[] input =
-        present != null && present.type().equals(wanted.type()) && sameInput(type, present.input(), json)
-            ? present.input()
-            : sealedInput(json);
+        present == null || !present.type().equals(wanted.type())
+            ? sealedInput(json)
+            : replace && capabilities.format() >= Format.THIRD
+                ? replacementInput(type, present.input(), json)
+                : sameInput(type, present.input(), json) ? present.input() : sealedInput(json);
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
@@ -460,6 +476,21 @@ final class Commands {
     Schedule.Progress progress =
         Schedule.Progress.NONE.due(Timings.next(wanted.timing(), passedMs)).passed(passedMs).versioned(type.version());
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
+  }
+
+  /**
+   * The input that replaces a schedule's stored input. An unchanged input keeps its bytes, so that the schedule keeps its revision, unless
+   * it uses an old key. An input that can no longer be decrypted is overwritten.
+   */
+  private byte[] replacementInput(WorkflowType<?, ?> type, byte[] stored, byte[] json) {
+    byte[] resealed;
+    try {
+      var _ = config.envelopes().open("the input of the schedule", stored);
+      resealed = config.envelopes().resealInput(stored);
+    } catch (PayloadException withoutKey) {
+      return sealedInput(json);
+    }
+    return sameInput(type, resealed, json) ? resealed : sealedInput(json);
   }
 
   private Command changeSchedule(ChangeSchedule change) {

@@ -62,7 +62,7 @@ final class Queries {
       variable = open.initial(info.run(), name);
     }
     if (variable != null) {
-      return envelopes.seal(types.forClients(info, name, open("variable " + name + " of " + id, variable)));
+      return seal(types.forClients(info, name, open("variable " + name + " of " + id, variable)));
     }
     throw new RefusedException(
         RefusedException.Code.BAD_REQUEST,
@@ -71,6 +71,10 @@ final class Queries {
             + Stream.concat(type == null ? Stream.of() : type.queries().keySet().stream(), variables.keySet().stream())
                 .sorted()
                 .toList());
+  }
+
+  private byte[] seal(byte[] json) {
+    return RequestValues.seal(envelopes::seal, json);
   }
 
   /** Where a key is missing, another node may have it. */
@@ -100,13 +104,14 @@ final class Queries {
       RunInfo newest, RunInfo info, WorkflowQuery<A, R> query, byte[] argumentJson, Map<String, byte[]> variables) {
     String what = "query " + query.name() + " of " + info.workflowId();
     try {
+      byte[] json = RequestValues.open(envelopes, "the argument of " + what, argumentJson);
       @SuppressWarnings("unchecked") // the class says so
-      A argument = (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), envelopes.open("the argument of " + what, argumentJson));
+      A argument = (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       R answer;
       try (WorkflowLog.Context _ = WorkflowLog.Context.of(info)) {
         answer = query.code().answer(new Committed(newest, info, variables), argument);
       }
-      return envelopes.seal(Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
+      return seal(Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;
     } catch (Exception | StackOverflowError | AssertionError failed) {

@@ -120,8 +120,9 @@ public final class StrictJson {
       // Whoever carries the request out has to be able to read it, and says so if it is not.
       return;
     }
+    byte[] json = RequestValues.open(envelopes, what, stored);
     try {
-      Payloads.ofRequests().checkFields(what, type, envelopes.open(what, stored));
+      Payloads.ofRequests().checkFields(what, type, json);
     } catch (PayloadException unknown) {
       throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(unknown.getMessage()));
     }

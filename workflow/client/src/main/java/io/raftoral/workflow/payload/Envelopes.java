@@ -7,6 +7,8 @@ import io.raftoral.workflow.ValueCodec.Encoded;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,12 +25,17 @@ public final class Envelopes {
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
   public static final Envelopes NONE = new Envelopes(null);
 
+  private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
+  private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
+
   private static final String BEGIN = "encrypted(";
   private static final byte[] MARK = BEGIN.getBytes(StandardCharsets.US_ASCII);
 
   /** In a text that was cut, the end may be missing. */
   private static final Pattern IN_TEXT =
       Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
+
+  private static final Pattern KEY_ID = Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):");
 
   private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
@@ -51,9 +58,31 @@ public final class Envelopes {
     return codec != null;
   }
 
-  /** Whether values are sealed now. */
+  /**
+   * Whether values are sealed now.
+   *
+   * @throws PayloadException if the codec cannot tell; the caller must not store the value
+   */
   public boolean seal() {
-    return codec != null && codec.encodes();
+    try {
+      return codec != null && codec.encodes();
+    } catch (RuntimeException failed) {
+      throw cannotEncrypt(failed);
+    }
+  }
+
+  private static PayloadException cannotEncrypt(RuntimeException failed) {
+    return new PayloadException("a value" + CANNOT_ENCRYPT + failed.getMessage(), failed);
+  }
+
+  /** Whether a message, such as that of a blocked replica, reports a failure of the codec. */
+  public static boolean reportsCodecFailure(String message) {
+    return message.contains(CANNOT_ENCRYPT) || message.contains(CANNOT_DECRYPT);
+  }
+
+  /** Whether {@link #open} failed because the codec is broken, and not because a working codec rejected the value. */
+  public static boolean isCodecOutage(PayloadException failure) {
+    return failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
   }
 
   // ---------------------------------------------------------------------------------------------- sealing
@@ -70,17 +99,17 @@ public final class Envelopes {
 
   private byte[] seal(byte[] json, boolean withDigest) {
     ValueCodec by = codec;
-    return by == null || isSealed(json) || !by.encodes() ? json : Payloads.bytes(envelope(by, json, withDigest));
+    return by == null || isSealed(json) || !seal() ? json : Payloads.bytes(envelope(by, json, withDigest));
   }
 
   private static String envelope(ValueCodec by, byte[] value, boolean withDigest) {
     Encoded encoded;
     byte[] digest;
     try {
-      encoded = by.encode(value);
+      encoded = Objects.requireNonNull(by.encode(value), "the codec returned null");
       digest = withDigest ? by.digest(value) : new byte[0];
     } catch (RuntimeException failed) {
-      throw new PayloadException("a value cannot be encrypted: " + failed.getMessage(), failed);
+      throw cannotEncrypt(failed);
     }
     return BEGIN + encoded.key() + ":" + ENCODER.encodeToString(encoded.bytes())
         + (digest.length == 0 ? "" : ":" + ENCODER.encodeToString(digest)) + ")";
@@ -92,7 +121,36 @@ public final class Envelopes {
    */
   public String seal(String text) {
     ValueCodec by = codec;
-    return by == null || text.isEmpty() || !by.encodes() ? text : envelope(by, Payloads.bytes(text), false);
+    return by == null || text.isEmpty() || !seal() ? text : envelope(by, Payloads.bytes(text), false);
+  }
+
+  /**
+   * Returns a stored value encrypted with the current key. Returns the same array if the value already uses that key, or if new values are
+   * not encrypted.
+   *
+   * @throws PayloadException if the value cannot be decrypted or encrypted
+   */
+  public byte[] reseal(byte[] stored) {
+    return reseal(stored, false);
+  }
+
+  /** Like {@link #reseal}, for the input of a start. */
+  public byte[] resealInput(byte[] stored) {
+    return reseal(stored, true);
+  }
+
+  private byte[] reseal(byte[] stored, boolean withDigest) {
+    if (!seal()) {
+      return stored;
+    }
+    byte[] fresh = seal(open("a stored value", stored), withDigest);
+    return !isSealed(fresh) || keyId(fresh).equals(keyId(stored)) ? stored : fresh;
+  }
+
+  /** The ID of the key that a stored value needs; empty if the value is not sealed. */
+  private static String keyId(byte[] stored) {
+    Parts parts = isSealed(stored) ? parts(Payloads.text(stored)) : null;
+    return parts == null ? "" : parts.value.key();
   }
 
   // ---------------------------------------------------------------------------------------------- opening
@@ -125,9 +183,9 @@ public final class Envelopes {
       throw unreadable(what, stored);
     }
     try {
-      return codec.decode(parts.value);
+      return Objects.requireNonNull(codec.decode(parts.value), "the codec returned null");
     } catch (RuntimeException failed) {
-      throw new PayloadException(what + " cannot be decrypted: " + failed.getMessage(), failed);
+      throw new PayloadException(what + CANNOT_DECRYPT + failed.getMessage(), failed);
     }
   }
 
@@ -203,6 +261,14 @@ public final class Envelopes {
     }
     String value = opened(parts);
     return value == null ? "\"" + notice(parts.value.key(), parts.value.bytes().length + " bytes") + "\"" : value;
+  }
+
+  /** Passes the key ID of every envelope in a string to {@code action}, including envelopes that were cut off. */
+  public static void forEachKeyId(String text, Consumer<String> action) {
+    Matcher found = KEY_ID.matcher(text);
+    while (found.find()) {
+      action.accept(found.group(1));
+    }
   }
 
   /** A text for people that may have sealed parts, such as the trace of an exception. */

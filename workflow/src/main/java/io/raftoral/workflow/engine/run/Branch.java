@@ -235,15 +235,49 @@ final class Branch implements Lingering.Sender {
   }
 
   /**
-   * Puts values into their envelopes, or takes them out. If this node lacks a key, that is no failure of the workflow: the replica ends
-   * here, and begins anew when there is one.
+   * Encrypts or decrypts values. A codec failure never reaches the workflow's code.
+   *
+   * <p>An incarnation that only follows the journal is discarded, and rebuilt when the codec works again. One that has acted waits in
+   * place: it may hold the only copy of a side effect's outcome, or have side effects in flight in other branches, and a rebuilt
+   * incarnation would run them again.
    */
   <T> T withKeys(Supplier<T> work) {
     try {
       return work.get();
     } catch (PayloadException withoutKey) {
-      incarnation.lacksKey(withoutKey, work);
-      throw new Incarnation.ThreadDiscarded(String.valueOf(withoutKey.getMessage()));
+      boolean hasActed;
+      try (ShortLock _ = host.hold()) {
+        incarnation.checkAlive();
+        hasActed = incarnation.hasActed();
+        if (hasActed) {
+          host.blockage().beginKeyWait(withoutKey);
+        } else {
+          // Under the same lock, so that no other branch begins to act in between.
+          incarnation.lacksKey(withoutKey, work);
+        }
+      }
+      if (!hasActed) {
+        throw new Incarnation.ThreadDiscarded(String.valueOf(withoutKey.getMessage()));
+      }
+      return retryUntilCodecWorks(work);
+    }
+  }
+
+  private <T> T retryUntilCodecWorks(Supplier<T> work) {
+    try {
+      for (int failures = 1; ; failures++) {
+        pause(services.backoffMs(failures));
+        try {
+          return work.get();
+        } catch (PayloadException _) {
+          // The first failure was reported, and stays visible until the wait ends.
+        }
+      }
+    } finally {
+      moves();
+      try (ShortLock _ = host.hold()) {
+        host.blockage().endKeyWait();
+      }
     }
   }
 

@@ -40,7 +40,7 @@ record LiveRun(RunHost host, RunServices services, String node) {
 
   RunReplica.State state() {
     try (ShortLock _ = host.hold()) {
-      if (host.blockage().isBlocked()) {
+      if (host.blockage().isReportedAsBlocked()) {
         return RunReplica.State.BLOCKED;
       }
       if (host.isActive()) {
@@ -59,7 +59,7 @@ record LiveRun(RunHost host, RunServices services, String node) {
   List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
       RunProblem problem = host.blockage().problem();
-      if (problem != null && host.blockage().isBlocked()) {
+      if (problem != null && host.blockage().isReportedAsBlocked()) {
         return List.of(blocked(problem));
       }
       return working(limit).stream().map(this::of).toList();

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.run;
 
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.base.DiscreetException;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -46,6 +47,7 @@ record RunServices(
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
   private static final int MAX_DOUBLINGS = 7;
+  private static final String REDACTED = "a secret value";
 
   /** The same for a run whose code is listened to, and about which nobody else is to hear anything. */
   RunServices with(Rehearsals.ChangeListener only) {
@@ -67,7 +69,12 @@ record RunServices(
   /** A text as people may read it who have no key, such as a report of what has gone wrong; those who have one can open it. */
   String secret(String text) {
     Envelopes envelopes = config.envelopes();
-    return !envelopes.areSecret() ? text : envelopes.seal() ? envelopes.seal(text) : "a secret value";
+    try {
+      return !envelopes.areSecret() ? text : envelopes.seal() ? envelopes.seal(text) : REDACTED;
+    } catch (PayloadException withoutKey) {
+      // The string is only a diagnostic. An exception would reach the workflow's code and fail the run.
+      return REDACTED;
+    }
   }
 
   /** Something has failed on this node; see {@link WorkflowLog#failed}. */

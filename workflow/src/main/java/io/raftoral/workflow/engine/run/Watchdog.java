@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.run;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
@@ -86,6 +87,11 @@ final class Watchdog {
     /** Only an operator, another release or the end of the run changes this. */
     private @Nullable RunProblem blocked;
 
+    /** Why branches wait in place for the value codec, null if none does. They resume without an operator. */
+    private @Nullable RunProblem keyWait;
+
+    private int branchesInKeyWait;
+
     /** Since when it is, on the group's clock. */
     private long sinceMs;
 
@@ -104,7 +110,45 @@ final class Watchdog {
 
     /** What there is to report, or null. */
     @Nullable RunProblem problem() {
-      return blocked != null ? blocked : stuckAt;
+      return blocked != null ? blocked : keyWait != null ? keyWait : stuckAt;
+    }
+
+    /** Whether operators see the replica as blocked. Unlike {@link #isBlocked}, it may still have its threads. */
+    boolean isReportedAsBlocked() {
+      return blocked != null || keyWait != null;
+    }
+
+    /** A branch begins to wait for the value codec. Must be followed by {@link #endKeyWait}. */
+    void beginKeyWait(PayloadException cause) {
+      if (branchesInKeyWait++ == 0 && !over) {
+        keyWait = RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, cause.getMessage() + "; the run resumes when the key is available");
+        String node = services.config().node();
+        LOG.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
+        countAsBlocked();
+        services.listener().runBlocked(node, info.workflowId(), keyWait);
+      }
+    }
+
+    void endKeyWait() {
+      if (--branchesInKeyWait == 0) {
+        keyWait = null;
+        uncountIfResumed();
+      }
+    }
+
+    private void countAsBlocked() {
+      sinceMs = services.clock().nowMs();
+      synchronized (blockedSinceNanos) {
+        blockedSinceNanos.putIfAbsent(this, services.runtime().nanoTime());
+      }
+    }
+
+    private void uncountIfResumed() {
+      if (!isReportedAsBlocked()) {
+        synchronized (blockedSinceNanos) {
+          blockedSinceNanos.remove(this);
+        }
+      }
     }
 
     boolean isBlocked() {
@@ -126,10 +170,7 @@ final class Watchdog {
       LOG.warn("{} is blocked on node {}: {}", info, node, what.message());
       if (!over) {
         blocked = what;
-        sinceMs = services.clock().nowMs();
-        synchronized (blockedSinceNanos) {
-          blockedSinceNanos.putIfAbsent(this, services.runtime().nanoTime());
-        }
+        countAsBlocked();
       }
       services.listener().runBlocked(node, info.workflowId(), what);
     }
@@ -147,16 +188,18 @@ final class Watchdog {
     void clear() {
       stuck(null);
       if (blocked != null) {
-        synchronized (blockedSinceNanos) {
-          blockedSinceNanos.remove(this);
-        }
         blocked = null;
+        uncountIfResumed();
       }
     }
 
     /** This replica is needed no more. What the watchdog saw just before is too late. */
     void end() {
       clear();
+      if (keyWait != null) {
+        keyWait = null;
+        uncountIfResumed();
+      }
       over = true;
     }
 

@@ -1,0 +1,34 @@
+package io.raftoral.workflow.engine;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RefusedException.Code;
+import io.raftoral.workflow.payload.Envelopes;
+import java.util.function.UnaryOperator;
+
+/** Encrypts and decrypts the values of client requests, and turns failures into refusals. */
+final class RequestValues {
+  private RequestValues() {}
+
+  /** Decrypts what a client has sent. A codec outage is retryable; a value that a working codec cannot read is a bad request. */
+  static byte[] open(Envelopes envelopes, String what, byte[] sent) {
+    try {
+      return envelopes.open(what, sent);
+    } catch (PayloadException failure) {
+      throw refusal(Envelopes.isCodecOutage(failure) ? Code.UNAVAILABLE : Code.BAD_REQUEST, failure);
+    }
+  }
+
+  /** Encrypts a value. A failure is never the client's fault, so it is retryable. */
+  static byte[] seal(UnaryOperator<byte[]> sealing, byte[] json) {
+    try {
+      return sealing.apply(json);
+    } catch (PayloadException failure) {
+      throw refusal(Code.UNAVAILABLE, failure);
+    }
+  }
+
+  private static RefusedException refusal(Code code, PayloadException failure) {
+    return new RefusedException(code, "the node cannot process the request: " + failure.getMessage());
+  }
+}
