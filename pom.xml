@@ -445,6 +445,7 @@
             <!-- What needs other programs, or much real time: ./mvnw verify -Dall has it too. -->
             <excludes>
               <exclude>**/compatibility/MixedClusterTest.java</exclude>
+              <exclude>**/compatibility/KeptFilesTest.java</exclude>
               <exclude>**/process/KillTest.java</exclude>
               <exclude>**/storm/*Test.java</exclude>
               <exclude>**/PowerCutWhereLoopMountsAreAllowedTest.java</exclude>

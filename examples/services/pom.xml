@@ -18,6 +18,8 @@
     <!-- Has no class path: the modules that it lists were checked. -->
     <enforcer.skip>true</enforcer.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <!-- Whether the shop is also restarted under load, as in .ci/nightly. -->
+    <rolling>false</rolling>
   </properties>
 
   <!-- What the projects depend on: installed for them in a repository of their own. -->
@@ -45,6 +47,7 @@
             <!-- The first goal of each project selects it, as an older JDK may be the default. -->
             <toolchain.jdk.version>[25,)</toolchain.jdk.version>
             <maven.repo.local.tail>${settings.localRepository}</maven.repo.local.tail>
+            <rolling>${rolling}</rolling>
             <raftoral.root>${maven.multiModuleProjectDirectory}</raftoral.root>
           </properties>
           <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
