@@ -210,6 +210,17 @@ public final class NodeBuilder {
   }
 
   /**
+   * Sets the heap budget for this node's runs, in bytes; at least 1 MiB. Above it the node evicts shadows, then evicts runs that are
+   * waiting and replays them when they can continue, and finally rejects starts with {@link RefusedException.Code#OVERLOADED}. Sizes
+   * are estimated from the JSON of inputs, results, signals and variables. Use the same value on every node. Default: a quarter of
+   * the maximum heap.
+   */
+  public NodeBuilder maxRunMemoryBytes(long bytes) {
+    limits = limits.withMaxRunMemoryBytes(bytes);
+    return this;
+  }
+
+  /**
    * Sets how many starts this node processes at once, and as many signals, updates and cancellations; 1 to a million. Beyond
    * it they are refused with {@link RefusedException.Code#OVERLOADED}. Default: 10 000.
    */

@@ -81,6 +81,9 @@ public record NodeSettings(
   /** A shorter log would be compacted all the time, and the slightest delay of a follower would cost a snapshot. */
   public static final long MIN_LOG_BYTES = 1 << 20;
 
+  /** A smaller budget would reject starts after a few hundred runs. */
+  private static final long MIN_RUN_MEMORY_BYTES = 1 << 20;
+
   /** Copies and checks. */
   public NodeSettings {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
@@ -104,6 +107,9 @@ public record NodeSettings(
     checkRange("maxJournal", limits.maxJournal(), 100, MAX_JOURNAL);
     checkRange("maxOpenRuns", limits.maxOpenRuns(), 1, Integer.MAX_VALUE);
     checkRange("maxOutstandingStarts", limits.maxOutstandingStarts(), 1, 1_000_000);
+    if (limits.maxRunMemoryBytes() < MIN_RUN_MEMORY_BYTES) {
+      throw new ConfigurationException("maxRunMemoryBytes must be at least " + MIN_RUN_MEMORY_BYTES + ", but is " + limits.maxRunMemoryBytes());
+    }
     if (logBytes < MIN_LOG_BYTES) {
       throw new ConfigurationException("logBytes must be at least " + MIN_LOG_BYTES + ", but is " + logBytes);
     }

@@ -150,7 +150,7 @@ public final class RunIndex {
 
   private void began(RunInfo info) {
     newest = Math.max(newest, info.run());
-    tell(new News.Began(info));
+    tell(new News.Began(info.withoutLargeInput()));
   }
 
   private void assigned(Applied.Advanced advanced) {

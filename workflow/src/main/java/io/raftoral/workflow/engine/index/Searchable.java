@@ -65,7 +65,7 @@ public final class Searchable {
       } else if (header != null) {
         value = SearchValues.ofText(header);
       } else {
-        input = input == null ? SearchValues.fields(info.input(), wanted) : input;
+        input = input == null ? inputFields(info, wanted) : input;
         value = input.get(name);
       }
       if (value != null) {
@@ -73,6 +73,11 @@ public final class Searchable {
       }
     }
     return found;
+  }
+
+  private Map<String, String> inputFields(RunInfo info, List<String> wanted) {
+    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    return complete == null ? Map.of() : SearchValues.fields(complete.input(), wanted);
   }
 
   /** One of them, null if the run has none of that name. */

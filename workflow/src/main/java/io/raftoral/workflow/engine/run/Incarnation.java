@@ -83,6 +83,9 @@ final class Incarnation {
   /** Positions that all branches together have passed. */
   private final AtomicLong passed = new AtomicLong();
 
+  /** Growth of its estimated size that the memory budget has not been charged yet. */
+  private final AtomicLong unchargedBytes = new AtomicLong();
+
   /** Why this incarnation is dead, or null. Written under the lock; also read without it, to stop early. */
   private volatile @Nullable String death;
 
@@ -125,6 +128,22 @@ final class Incarnation {
   /** A branch has passed a position. */
   void passedOne() {
     passed.incrementAndGet();
+  }
+
+  /** The workflow's code now holds values with this many more bytes of JSON, or fewer if that is negative. */
+  void retainsJson(long bytes) {
+    grows(Residency.DECODED_FACTOR * bytes);
+  }
+
+  /** Small changes are charged together, so that most steps take no lock for them. */
+  private void grows(long bytes) {
+    if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
+      try (ShortLock _ = host.hold()) {
+        if (host.isCurrent(this)) {
+          host.residency().resized(this, unchargedBytes.getAndSet(0));
+        }
+      }
+    }
   }
 
   /** A branch begins a saga. If the run is about to be ended, it does not come back. */
@@ -258,6 +277,7 @@ final class Incarnation {
 
   /** Begins a branch that is {@linkplain #expect expected}. */
   Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
+    grows(Residency.BRANCH_BYTES);
     checkAlive();
     if (forked == null) {
       forked = new TreeMap<>();
@@ -288,6 +308,7 @@ final class Incarnation {
   void forget(Branch branch) {
     if (forked != null && branch.isFinished() && branch.journal().resolved()) {
       forked.remove(branch.path());
+      grows(-Residency.BRANCH_BYTES);
     }
   }
 

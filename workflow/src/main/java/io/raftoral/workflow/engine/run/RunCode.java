@@ -30,9 +30,13 @@ final class RunCode {
   /** Null if it is not registered here. */
   private final @Nullable WorkflowType<?, ?> type;
 
+  /** A large input, until the first incarnation takes it. Later ones read it from the store. */
+  private volatile byte @Nullable [] firstInput;
+
   RunCode(RunServices services, RunInfo info) {
     this.services = services;
-    this.info = info;
+    this.info = info.withoutLargeInput();
+    firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
     type = services.capabilities().types().find(info.type(), info.version());
   }
 
@@ -73,6 +77,11 @@ final class RunCode {
     return info.ownerSlot() != info.slot();
   }
 
+  /** The run does not begin now, so its input must not stay in memory. */
+  void dropInput() {
+    firstInput = null;
+  }
+
   /** Whether it runs where this node is not active. */
   Standby standby() {
     return type == null ? Standby.HOT : type.standby();
@@ -107,9 +116,7 @@ final class RunCode {
   private <I, O extends @Nullable Object> Outcome.Ended run(WorkflowType<I, O> known, RunContext context) {
     try {
       Payloads payloads = Payloads.of(info.format());
-      String what = "the input of " + info.workflowId();
-      byte[] stored = context.branch().withKeys(() -> services.config().envelopes().open(what, info.input()));
-      I input = (I) payloads.decode(what, known.inputType(), stored);
+      I input = (I) decodeInput(known.inputType(), context.branch());
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
@@ -133,6 +140,31 @@ final class RunCode {
       // Errors and stack overflows too: a workflow that misbehaves fails, and nothing else does.
       return Outcome.Ended.of(Result.Failure.of(thrown));
     }
+  }
+
+  private @Nullable Object decodeInput(Type inputType, Branch branch) {
+    String what = "the input of " + info.workflowId();
+    byte[] stored = takeInput(branch.incarnation());
+    byte[] json = branch.withKeys(() -> services.config().envelopes().open(what, stored));
+    return Payloads.of(info.format()).decode(what, inputType, json);
+  }
+
+  private byte[] takeInput(Incarnation incarnation) {
+    if (info.hasInput()) {
+      return info.input();
+    }
+    byte[] first = firstInput;
+    dropInput();
+    incarnation.checkAlive();
+    if (first != null) {
+      return first;
+    }
+    RunInfo stored = services.reader().info(info.slot(), info.run());
+    if (stored == null) {
+      incarnation.host().removed();
+      throw new Incarnation.ThreadDiscarded("the run was removed");
+    }
+    return stored.input();
   }
 
   /** The end of a run whose time was over before. */

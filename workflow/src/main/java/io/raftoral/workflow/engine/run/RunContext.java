@@ -472,7 +472,10 @@ final class RunContext implements RunOfFormat {
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // the JSON was written by this very type, and is null if T may be
   <T extends @Nullable Object> T value(String what, Type type, Result result) {
     return switch (result) {
-      case Result.Value v -> (T) payloads.decode("the outcome of " + what, type, v.json());
+      case Result.Value v -> {
+        incarnation.retainsJson(v.json().length);
+        yield (T) payloads.decode("the outcome of " + what, type, v.json());
+      }
       case Result.Failure f -> throw exception(what, f);
       case Result.Unknown u ->
           throw new OutcomeUnknownException(

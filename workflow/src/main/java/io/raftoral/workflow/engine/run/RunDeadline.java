@@ -97,6 +97,10 @@ final class RunDeadline {
     }
     // A replica that is blocked cannot tell what there is to undo.
     Incarnation incarnation = host.incarnation();
+    if (!last && host.residency().isQueued()) {
+      again(AGAIN_MS);
+      return;
+    }
     if (!last && (incarnation == null || !isAtEnd(incarnation))) {
       again(services.backoffMs(unready++));
       return;

@@ -36,6 +36,7 @@ final class RunHost {
   private final Watchdog watchdog;
 
   private final Watchdog.Blockage blockage;
+  private final Residency residency;
 
   /** Null if the run has none. */
   private final @Nullable RunDeadline deadline;
@@ -86,9 +87,10 @@ final class RunHost {
   RunHost(RunServices services, RunInfo info, RunHead head, RunCode code, long activeEpoch, SleepingRuns sleeping,
       Watchdog watchdog) {
     this.services = services;
-    this.info = info;
-    deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, info);
-    blockage = watchdog.new Blockage(info);
+    this.info = info.withoutLargeInput();
+    deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, this.info);
+    blockage = watchdog.new Blockage(this.info);
+    residency = new Residency(this, services, sleeping);
     beganNanos = services.runtime().nanoTime();
     this.head = head.main();
     revision = head.revision();
@@ -141,17 +143,26 @@ final class RunHost {
     return code;
   }
 
+  /** Needs the lock. */
+  Residency residency() {
+    return residency;
+  }
+
   // -------------------------------------------------------------------------- told by the apply thread
 
-  /** Begins: from now on the run has a thread here, unless its code is missing. */
-  void begin() {
+  /** Begins: from now on the run has a thread here, unless its code is missing or {@code memory} is full. */
+  void begin(RunMemory memory) {
     try (ShortLock _ = lock.hold()) {
+      residency.open(memory);
       String missing = code.missing();
       lookForOwner();
       if (missing != null && !code.mayBeMissing()) {
         block(RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missing));
       } else {
         spawn();
+      }
+      if (current == null) {
+        code.dropInput();
       }
       watchDeadline();
     }
@@ -209,6 +220,7 @@ final class RunHost {
   /** This process acts for the run on behalf of {@code epoch}: branches that stand where their journals end may go on. */
   private void activate(long epoch) {
     activeEpoch = epoch;
+    residency.ownerChanged();
     rebuilds = 0;
     skipped = false;
     watchDeadline();
@@ -253,6 +265,7 @@ final class RunHost {
    */
   private void deactivate() {
     activeEpoch = Ownership.PASSIVE;
+    residency.ownerChanged();
     leaving = null;
     if (current == null) {
       spawn();
@@ -343,6 +356,7 @@ final class RunHost {
       // In this order: a thread that has seen the change without the lock must find what it was.
       asked(changed);
       somethingChanged();
+      residency.resume();
       if (current != null) {
         if (cancelled) {
           current.cancelRequested();
@@ -371,6 +385,7 @@ final class RunHost {
   void childOver(String child) {
     try (ShortLock _ = lock.hold()) {
       somethingChanged();
+      residency.resume();
       if (current != null) {
         current.childOver(child);
       }
@@ -417,16 +432,19 @@ final class RunHost {
     over = true;
     leaving = null;
     blockage.end();
+    residency.close();
     if (deadline != null) {
       deadline.cancel();
     }
   }
 
-  private void dismiss(String why) {
+  /** Ends the present incarnation without a successor, and frees its memory. Needs the lock. */
+  void dismiss(String why) {
     if (current != null) {
       current.die(why);
       current = null;
     }
+    residency.release();
   }
 
   /**
@@ -472,6 +490,7 @@ final class RunHost {
       } else if (current != null) {
         current.restored();
       }
+      residency.resume();
     }
   }
 
@@ -492,6 +511,7 @@ final class RunHost {
     try (ShortLock _ = lock.hold()) {
       over = true;
       leaving = null;
+      residency.close();
       if (current != null) {
         current.stop(abandon);
         current = null;
@@ -601,15 +621,23 @@ final class RunHost {
     return current == incarnation;
   }
 
+  /** Builds an incarnation if the run has none, now or when there is memory for it. Needs the lock. */
+  void load() {
+    if (current == null && leaving == null) {
+      spawn();
+    }
+  }
+
   private void spawn() {
     blockage.stuck(null);
     boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missing() != null || code.standby() == Standby.COLD);
+    current = null;
     if (over || blockage.isBlocked() || cold) {
-      current = null;
-      return;
+      residency.release();
+    } else if (residency.reserve()) {
+      current = new Incarnation(this, services, services.incarnations().incrementAndGet());
+      current.start();
     }
-    current = new Incarnation(this, services, services.incarnations().incrementAndGet());
-    current.start();
   }
 
   // ------------------------------------------------------------------------------------------- any thread

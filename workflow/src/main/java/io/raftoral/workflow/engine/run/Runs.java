@@ -12,6 +12,7 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.Applied;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.RunHead;
@@ -57,6 +58,7 @@ public final class Runs {
   /** Runs that wait and have not heard yet that this node is active. Any thread. */
   private final Queue<Long> unaware = new ConcurrentLinkedQueue<>();
 
+  private final RunMemory memory;
   private final SleepingRuns sleeping;
   private final Watchdog watchdog;
   private final Retention retention;
@@ -91,7 +93,8 @@ public final class Runs {
             config, runtime, proposer, ownership, new EffectGuard(runtime, Mandate.of(group, ownership), config.leaseMarginMs()),
             new Places(runtime, ownership, clock, capabilities, reader, lingering, config.busyEffects()),
             new Laggards(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes);
-    sleeping = new SleepingRuns(services, hosts.values());
+    memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
+    sleeping = new SleepingRuns(services, hosts.values(), memory);
     watchdog = new Watchdog(services, hosts.values());
     retention = new Retention(services);
     gifts = new Gifts(services, hosts.values());
@@ -110,7 +113,7 @@ public final class Runs {
     RunHost host = new RunHost(services, info, head, new RunCode(services, info), services.ownership().epoch(info.ownerSlot()), sleeping, watchdog);
     hosts.put(info.run(), host);
     recent[(int) info.run() & RECENT - 1] = host;
-    host.begin();
+    host.begin(memory);
   }
 
   private @Nullable RunHost applying(long run) {
@@ -131,7 +134,18 @@ public final class Runs {
   /** What a variable of an open run holds before it is assigned, as JSON; null if this node cannot tell. Any thread. */
   public byte @Nullable [] initial(long run, String variable) {
     RunHost host = hosts.get(run);
+    if (host != null && isQueued(host)) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "workflow \"" + host.info().workflowId() + "\" is waiting for memory on node " + services.config().node() + "; try again");
+    }
     return host == null ? null : live(host).initial(variable);
+  }
+
+  private static boolean isQueued(RunHost host) {
+    try (ShortLock _ = host.hold()) {
+      return host.residency().isQueued();
+    }
   }
 
   /**
@@ -142,7 +156,7 @@ public final class Runs {
    */
   public boolean hasJustBegun(long run, long recorded) {
     RunHost host = hosts.get(run);
-    return host != null && live(host).hasJustBegun(recorded);
+    return host != null && (recorded == 0 && isQueued(host) || live(host).hasJustBegun(recorded));
   }
 
   /**
@@ -358,6 +372,7 @@ public final class Runs {
     services.proposer().active(Proposer.PASSIVE);
     unaware.clear();
     watchdog.stop();
+    memory.stop();
     rehearsals.stop(abandon);
     services.places().stop();
     hosts.values().forEach(host -> host.stop(abandon));
@@ -449,7 +464,13 @@ public final class Runs {
    */
   public List<RunActivity> activities(long run, int limit) {
     RunHost host = hosts.get(run);
-    return host == null ? List.of() : live(host).activities(limit);
+    if (host == null) {
+      return List.of();
+    }
+    try (ShortLock _ = host.hold()) {
+      List<RunActivity> unloaded = host.residency().activities();
+      return unloaded.isEmpty() || host.blockage().isBlocked() ? live(host).activities(limit) : unloaded.stream().limit(limit).toList();
+    }
   }
 
   /** Whether this node lacks the code of a run because others have it, one of which acts for the run. */
@@ -532,6 +553,11 @@ public final class Runs {
   public boolean isAwake(String workflowId, long run) {
     RunHost host = hosts.get(run);
     return host != null && host.info().workflowId().equals(workflowId);
+  }
+
+  /** The memory budget of these runs. */
+  public RunMemory memory() {
+    return memory;
   }
 
   /** How many runs have a replica in memory. */

@@ -91,7 +91,7 @@ final class SignalReception {
     Result result;
     scope.handling = entry.name();
     try {
-      Object argument = decode(entry, handler.argument());
+      Object argument = deliver(entry, handler.argument());
       if (entry.update()) {
         handler.validator().accept(argument);
       }
@@ -165,6 +165,12 @@ final class SignalReception {
     return handler == null ? Object.class : handler.argument();
   }
 
+  /** Decodes a value for the workflow's code, which may keep it. */
+  private @Nullable Object deliver(InboxEntry entry, Type type) {
+    context.branch().incarnation().retainsJson(entry.value().length);
+    return decode(entry, type);
+  }
+
   private @Nullable Object decode(InboxEntry entry, Type type) {
     String what = "the value of signal " + entry.name();
     byte[] json = context.opened(what, entry.value());
@@ -233,7 +239,7 @@ final class SignalReception {
       return Optional.empty();
     }
     try {
-      return Optional.of(new Value(decode(received.entry(), type)));
+      return Optional.of(new Value(deliver(received.entry(), type)));
     } catch (PayloadException malformed) {
       // Recorded when it was taken from the inbox.
       return Optional.empty();

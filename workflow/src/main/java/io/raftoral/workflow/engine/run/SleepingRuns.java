@@ -58,6 +58,7 @@ final class SleepingRuns {
   private final long wakeAheadMs;
 
   private final Collection<RunHost> hosts;
+  private final RunMemory memory;
 
   private final AtomicBoolean sweeping = new AtomicBoolean();
   private final AtomicBoolean checking = new AtomicBoolean();
@@ -65,11 +66,12 @@ final class SleepingRuns {
   /** No sleeping run is to be woken before this. Any number of runs may be added, so it only ever moves back. */
   private volatile long earliestMs = Long.MIN_VALUE;
 
-  SleepingRuns(RunServices services, Collection<RunHost> hosts) {
+  SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
     this.services = services;
     settings = services.config().sleep();
     wakeAheadMs = Math.min(MAX_WAKE_AHEAD_MS, settings.minSleepMs() / 2);
     this.hosts = hosts;
+    this.memory = memory;
   }
 
   /** This node became active: whatever sleeps is its business now. */
@@ -108,23 +110,13 @@ final class SleepingRuns {
     int resting = 0;
     while (left.hasNext() && resting < MAX_RESTING) {
       RunHost host = left.next();
-      Idle idle = idle(host);
+      Idle idle = idle(host, settings.minSleepMs());
       if (idle == null) {
         continue;
       }
       again = true;
       if (idle.nanos() >= settings.idleMs() * NANOS_PER_MS) {
-        // If it is refused, the next look finds the run as it was.
-        services.propose(new Command.Rest(
-                        nowMs,
-                        host.info().run(),
-                        host.info().slot(),
-                        idle.epoch(),
-                        idle.revision(),
-                        idle.untilMs(),
-                        activities(host),
-                        services.ownership().self(),
-                        idle.places()));
+        propose(host, idle, nowMs);
         resting++;
       }
     }
@@ -134,6 +126,23 @@ final class SleepingRuns {
     } else if (again) {
       waits();
     }
+  }
+
+  /** Proposes that a run sleeps now, because memory is short. Returns false if it cannot sleep. */
+  boolean proposeEarly(RunHost host) {
+    Idle idle = idle(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
+    if (idle != null) {
+      propose(host, idle, services.clock().nowMs());
+    }
+    return idle != null;
+  }
+
+  /** If the proposal is refused, the next look finds the run as it was. */
+  private void propose(RunHost host, Idle idle, long nowMs) {
+    services.propose(
+        new Command.Rest(
+            nowMs, host.info().run(), host.info().slot(), idle.epoch(), idle.revision(), idle.untilMs(), activities(host),
+            services.ownership().self(), idle.places()));
   }
 
   /**
@@ -148,8 +157,13 @@ final class SleepingRuns {
   private record Idle(long nanos, long untilMs, long revision, long epoch, List<Long> places) {}
 
   /** How all threads of a run wait; null if they do not, or not for long enough. */
-  private @Nullable Idle idle(RunHost host) {
+  private @Nullable Idle idle(RunHost host, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
+      Residency.Suspension suspension = host.residency().suspension();
+      if (suspension != null) {
+        long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
+        return idle(host, minSleepMs, services.runtime().nanoTime() - suspension.sinceNanos(), wakeMs, List.of());
+      }
       Incarnation incarnation = host.incarnation();
       if (!host.isActive() || incarnation == null || host.isOver() || !incarnation.allConfirmed()) {
         return null;
@@ -174,15 +188,22 @@ final class SleepingRuns {
           idleNanos = Math.min(idleNanos, nowNanos - branch.movedNanos());
         }
       }
-      return untilMs - services.clock().nowMs() < settings.minSleepMs() ? null : new Idle(idleNanos, untilMs, host.revision(), host.activeEpoch(), places);
+      return idle(host, minSleepMs, idleNanos, untilMs, places);
     }
+  }
+
+  private @Nullable Idle idle(RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> places) {
+    return untilMs - services.clock().nowMs() < minSleepMs ? null : new Idle(idleNanos, untilMs, host.revision(), host.activeEpoch(), places);
   }
 
   /** What a run waits for: that could not be told once its threads are gone. Release 0.1.0 would not keep it. */
   private List<RunActivity> activities(RunHost host) {
-    return services.capabilities().format() == Format.FIRST
-        ? List.of()
-        : new LiveRun(host, services, "").activities(MAX_KEPT);
+    if (services.capabilities().format() == Format.FIRST) {
+      return List.of();
+    }
+    try (ShortLock _ = host.hold()) {
+      return host.residency().suspension() != null ? host.residency().activities() : new LiveRun(host, services, "").activities(MAX_KEPT);
+    }
   }
 
   // ---------------------------------------------------------------------------------------------- to wake
@@ -215,6 +236,9 @@ final class SleepingRuns {
     } else if (earliestMs > services.clock().nowMs() + wakeAheadMs) {
       checking.set(false);
       scheduleCheck(delayMs());
+    } else if (!memory.allowsWaking()) {
+      checking.set(false);
+      scheduleCheck(AGAIN_MS);
     } else {
       services.runtime().background(this::wakeDue);
     }
@@ -241,7 +265,7 @@ final class SleepingRuns {
     long untilMs = services.clock().nowMs() + wakeAheadMs + 1;
     // Set before reading: a run that is laid to sleep meanwhile moves it back.
     earliestMs = RunHead.NEVER;
-    List<DueIndex.Sleeping> due = services.reader().dueIndex().asleep(untilMs, MAX_WAKING);
+    List<DueIndex.Sleeping> due = services.reader().dueIndex().asleep(untilMs, memory.limitWaking(MAX_WAKING));
     for (DueIndex.Sleeping run : due) {
       services.proposer().propose(new Command.Wake(services.clock().nowMs(), run.run(), run.slot()));
     }

@@ -22,6 +22,9 @@ final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
   private final T initial;
   private T value;
 
+  /** The size of the JSON that was assigned last. */
+  private int valueBytes;
+
   Variable(RunContext context, Branch owner, String name, Type type, Class<?> raw, T initial) {
     this.context = context;
     this.owner = owner;
@@ -87,6 +90,10 @@ final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
       throw RunContext.exception(what, refused);
     }
     value = changed;
+    if (json.length != valueBytes) {
+      owner.incarnation().retainsJson(json.length - valueBytes);
+      valueBytes = json.length;
+    }
   }
 
   private IllegalStateException foreign(String what) {

@@ -21,7 +21,7 @@ final class OpenRun {
   private static final long HEADER_BYTES = 256;
   private static final long VARIABLE_BYTES = 128;
 
-  /** Replaced if it has waited in a queue and begins. */
+  /** Lacks a large input once the run is stored. Replaced if it has waited in a queue and begins. */
   RunInfo info;
 
   /** Whether {@link StateWriter} has it among those that it is to write, and to tell of. */
@@ -196,7 +196,7 @@ final class OpenRun {
     long before = bytes;
     bytes =
         BASE_BYTES
-            + info.input().length
+            + info.retainedInputBytes()
             + HEADER_BYTES * info.origin().headers().size()
             + BRANCH_BYTES * branches.size()
             + VARIABLE_BYTES * firstAssigned.size();

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param origin where it comes from, and how long it may take
  * @param format the {@link Format} that the group had when it began: how it writes values
  * @param ownerSlot of the {@link OwnerTable}: whoever has that acts for the run. The id's, unless the type had slots of its own
+ * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput without it}, otherwise {@link #COMPLETE}
  */
 public record RunInfo(
     long run,
@@ -31,7 +32,15 @@ public record RunInfo(
     long startedMs,
     Origin origin,
     int format,
-    int ownerSlot) {
+    int ownerSlot,
+    int omittedInputBytes) {
+  private static final int COMPLETE = -1;
+
+  /** Inputs up to this size stay in memory with their runs; reading them again would cost more than they take. */
+  private static final int MAX_RETAINED_INPUT_BYTES = 512;
+
+  private static final byte[] OMITTED = new byte[0];
+
   /** How long a workflow id may be, in bytes of UTF-8. */
   public static final int MAX_ID_BYTES = 256;
 
@@ -116,6 +125,12 @@ public record RunInfo(
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed);
     }
 
+    private Origin withoutStartInput() {
+      return startInput == null
+          ? this
+          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts);
+    }
+
     /** The same with other headers. */
     Origin withHeaders(Map<String, String> changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts);
@@ -130,6 +145,12 @@ public record RunInfo(
    */
   public record Queued(QueueEntry entry, long ticket, long timeoutMs) {}
 
+  /** A run with its input. */
+  public RunInfo(
+      long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs, Origin origin, int format, int ownerSlot) {
+    this(run, slot, workflowId, type, version, input, startedMs, origin, format, ownerSlot, COMPLETE);
+  }
+
   /** A run that a client has started in a group of the first format. */
   public RunInfo(long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs) {
     this(run, slot, workflowId, type, version, input, startedMs, Origin.CLIENT, Format.FIRST, slot);
@@ -137,7 +158,43 @@ public record RunInfo(
 
   /** The same run with a deadline: the time of one that waits in a queue counts from when it begins. */
   RunInfo withDeadlineMs(long deadlineMs) {
-    return new RunInfo(run, slot, workflowId, type, version, input, startedMs, origin.withDeadlineMs(deadlineMs), format, ownerSlot);
+    return new RunInfo(run, slot, workflowId, type, version, input, startedMs, origin.withDeadlineMs(deadlineMs), format, ownerSlot, omittedInputBytes);
+  }
+
+  /**
+   * Returns a copy without {@link #input} and {@link #startInput} if they are large, otherwise this. Everything that keeps many runs in
+   * memory keeps them in this form, and reads the store when it needs an input.
+   */
+  public RunInfo withoutLargeInput() {
+    if (retainedInputBytes() <= MAX_RETAINED_INPUT_BYTES) {
+      return this;
+    }
+    return new RunInfo(run, slot, workflowId, type, version, OMITTED, startedMs, origin.withoutStartInput(), format, ownerSlot, input.length);
+  }
+
+  /** Whether {@link #input} and {@link #startInput} may be called. */
+  public boolean hasInput() {
+    return omittedInputBytes == COMPLETE;
+  }
+
+  /** The input as JSON; must not be changed. Throws if this copy {@linkplain #hasInput lacks it}. */
+  @Override
+  public byte[] input() {
+    if (!hasInput()) {
+      throw new IllegalStateException("the input of " + this + " is not in memory, and has to be read from the store");
+    }
+    return input;
+  }
+
+  /** The size of the input, whether this copy has it or not. */
+  public int inputBytes() {
+    return hasInput() ? input.length : omittedInputBytes;
+  }
+
+  /** The size of the inputs that this copy has. */
+  public int retainedInputBytes() {
+    byte[] first = origin.startInput();
+    return input.length + (first == null ? 0 : first.length);
   }
 
   /** The number under which its children stand. */
@@ -161,7 +218,7 @@ public record RunInfo(
   /** What the id was started with: the input of the first of the runs that continue one another. Not to be changed. */
   public byte[] startInput() {
     byte[] first = origin.startInput();
-    return first == null ? input : first;
+    return first == null ? input() : first;
   }
 
   /** For which time a schedule has started it, which the id tells; empty if none has. */

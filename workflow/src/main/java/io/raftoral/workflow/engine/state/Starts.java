@@ -29,7 +29,7 @@ final class Starts {
 
   /** An id stands for one run: starting it again finds that run. */
   void start(Command.Start start) {
-    RunInfo found = writer.info(start.workflowId());
+    RunInfo found = findWithInput(start.workflowId());
     if (found == null) {
       begin(start, null);
     } else {
@@ -40,7 +40,7 @@ final class Starts {
   /** The run before may give way to a new one, and either gets the signal. */
   void startAgain(Command.StartAgain again) {
     Command.Start start = again.start();
-    RunInfo found = writer.info(start.workflowId());
+    RunInfo found = findWithInput(start.workflowId());
     boolean known = found != null && signals.knows(found, again.requestId());
     if (found == null || !known && givesWay(found, again.reuse())) {
       Applied.Reception refusal = again.queue() == null ? null : queues.refusal(again.queue());
@@ -60,6 +60,11 @@ final class Starts {
       }
       writer.events.add(new Applied.Started(found, false, writer.entryTerm));
     }
+  }
+
+  private @Nullable RunInfo findWithInput(String workflowId) {
+    RunInfo found = writer.info(workflowId);
+    return found == null ? null : writer.withInput(found);
   }
 
   private RunInfo begin(Command.Start start, @Nullable QueueEntry queue) {
@@ -136,7 +141,7 @@ final class Starts {
 
   /** A run that has ended goes on as a new one, with what it has not received. */
   void continuation(OpenRun run, Outcome.Ended ended, byte[] input) {
-    RunInfo info = run.info;
+    RunInfo info = writer.withInput(run.info);
     int version = ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
     RunInfo.Origin origin =
         info.origin()
@@ -154,7 +159,7 @@ final class Starts {
    * batches differ from node to node.
    */
   void restart(Command.Restart r) {
-    RunInfo source = writer.info(r.workflowId());
+    RunInfo source = findWithInput(r.workflowId());
     OpenRun open = source == null ? null : writer.open(source);
     Applied.Reception reception;
     if (source == null) {

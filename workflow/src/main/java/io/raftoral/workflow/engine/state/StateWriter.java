@@ -240,6 +240,7 @@ final class StateWriter extends StateReader {
       run.write(keys, batch);
       run.isUnwritten = false;
       if (!run.ended()) {
+        run.info = run.info.withoutLargeInput();
         cachedBytes += run.growth();
       }
     }
@@ -312,10 +313,16 @@ final class StateWriter extends StateReader {
 
   // ------------------------------------------------------------------------------------------- the runs
 
+  /** May lack a large input; see {@link #withInput}. */
   @Override
   public @Nullable RunInfo info(int slot, long run) {
     OpenRun known = cached.get(run);
     return known != null && known.info.slot() == slot ? known.info : super.info(slot, run);
+  }
+
+  /** Returns the run with its input. */
+  RunInfo withInput(RunInfo info) {
+    return info.hasInput() ? info : Stored.info(info.run(), present(keys.info(info.slot(), info.run())));
   }
 
   /** A run that has not ended, null if it has or never was. */
@@ -328,7 +335,8 @@ final class StateWriter extends StateReader {
     if (head == null || head.status().ended()) {
       return null;
     }
-    RunInfo info = Stored.info(run, present(keys.info(slot, run)));
+    // A batch of small commands may open thousands of runs.
+    RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
     if (head.checkpoints() == 0) {
       // Nothing has come of it yet. Looking for what is not there costs more than all the rest, and many wait in queues.
       return cache(new OpenRun(info, head, Map.of(), Map.of()));
@@ -447,7 +455,7 @@ final class StateWriter extends StateReader {
   void begins(OpenRun run, long deadlineMs) {
     if (deadlineMs != run.info.origin().deadlineMs()) {
       run.info = run.info.withDeadlineMs(deadlineMs);
-      put(keys.info(run.info.slot(), run.info.run()), Stored.info(run.info));
+      put(keys.info(run.info.slot(), run.info.run()), Stored.info(withInput(run.info).withDeadlineMs(deadlineMs)));
     }
     change(run);
     wake(run);
