@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.engine.run.RunMemory;
+
 /**
  * An engine at one moment.
  *
@@ -21,6 +23,7 @@ package io.raftoral.workflow.engine;
  * @param share for which part of the workflows this node acts, from 0 to 1
  * @param receivedSlots how many slots of workflow ids it has got from other nodes since it began
  * @param failingSchedules of how many schedules the last two runs have failed; 0 where this node does not lead
+ * @param memory the use of the memory budget for runs
  */
 public record EngineStatus(
     boolean active,
@@ -43,4 +46,5 @@ public record EngineStatus(
     long divergences,
     double share,
     long receivedSlots,
-    int failingSchedules) {}
+    int failingSchedules,
+    RunMemory.Usage memory) {}

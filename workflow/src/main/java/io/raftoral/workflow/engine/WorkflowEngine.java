@@ -13,6 +13,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogStats;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
@@ -26,6 +27,7 @@ import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.engine.run.GroupClock;
 import io.raftoral.workflow.engine.run.LatencyRecorder;
 import io.raftoral.workflow.engine.run.Proposer;
+import io.raftoral.workflow.engine.run.RunMemory;
 import io.raftoral.workflow.engine.run.Runs;
 import io.raftoral.workflow.engine.run.WorkflowTypes;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -172,6 +174,7 @@ public final class WorkflowEngine implements StateMachine {
             new DueAlarm<>(runtime, proposer, clock, Command.LosePlaces::new),
             new FormatRaise(runtime, proposer, capabilities, clock));
     requests.bind(proposer, ownership, runs);
+    healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
     runs.begin(reader.awake());
     queuesRestored();
     ownership.look();
@@ -334,7 +337,8 @@ public final class WorkflowEngine implements StateMachine {
         bound == null ? 0 : bound.divergences(),
         bound == null ? 0 : moving().ownership.share(),
         bound == null ? 0 : moving().ownership.received(),
-        bound == null ? 0 : moving().scheduler.failing());
+        bound == null ? 0 : moving().scheduler.failing(),
+        bound == null ? RunMemory.Usage.NONE : bound.memory().usage());
   }
 
   /** Digests the whole replicated state; takes time in proportion to it. */

@@ -124,6 +124,7 @@ public final class RaftoralMetrics implements MeterBinder {
     certificate(binding);
     transport(binding);
     engine(binding);
+    memory(binding);
     last.healthChecks().forEach(check -> healthCheck(binding, check));
     Timers timers = new Timers(registry, binding.common, queue -> queue(binding, queue));
     node.latencies().tell(registry, timers);
@@ -392,6 +393,18 @@ public final class RaftoralMetrics implements MeterBinder {
     to.current(
         "raftoral.engine.effects.left", "Side effects that run on here though nobody waits for them",
         now -> now.engine().leftEffects());
+  }
+
+  private static void memory(Binding to) {
+    to.gauge("raftoral.engine.memory.limit", "bytes", "Heap budget for runs", Tags.empty(), now -> now.engine().memory().budgetBytes());
+    to.current("raftoral.engine.memory.used", "bytes", "Estimated heap use of runs", Tags.empty(), now -> now.engine().memory().usedBytes());
+    to.counter("raftoral.engine.memory.evictions", "Runs and shadows evicted from memory", now -> now.engine().memory().evictions());
+    String runs = "raftoral.engine.memory.runs";
+    String what = "Awake runs by their state in this node's memory";
+    to.current(runs, "", what, Tags.of("state", "loaded"), now -> now.engine().memory().loadedRuns());
+    to.current(runs, "", what, Tags.of("state", "evicted_shadow"), now -> now.engine().memory().evictedShadows());
+    to.current(runs, "", what, Tags.of("state", "suspended"), now -> now.engine().memory().suspendedRuns());
+    to.current(runs, "", what, Tags.of("state", "queued"), now -> now.engine().memory().queuedRuns());
   }
 
   private static void queue(Binding to, String name) {

@@ -296,6 +296,20 @@ public final class RunMemory {
         : "the backlog of unfinished runs has filled the memory budget of " + budgetBytes + " bytes (maxRunMemoryBytes)";
   }
 
+  /** Returns what an operator has to know if the budget delays or rejects work, otherwise null. Evictions alone are no problem. */
+  public @Nullable String healthProblem() {
+    String rejection = startRejection();
+    int queued = usage().queuedRuns();
+    if (rejection == null && queued == 0) {
+      return null;
+    }
+    String symptom =
+        rejection != null
+            ? "starts are rejected: " + rejection
+            : queued + " runs are waiting for memory within the budget of " + budgetBytes + " bytes (maxRunMemoryBytes)";
+    return symptom + "; find what delays the runs with `workflow list --stuck 1m`, or raise the heap or the budget";
+  }
+
   /** Whether sleeping runs whose timers are due may be woken. */
   boolean allowsWaking() {
     return descriptorBytes < budgetBytes - budgetBytes / 4;

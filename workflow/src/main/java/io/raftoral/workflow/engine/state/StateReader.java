@@ -271,12 +271,12 @@ public sealed class StateReader permits StateWriter {
     return runs;
   }
 
-  /** The open runs that are awake, in the order of slots and numbers, with where they stand. */
+  /** The open runs that are awake, in the order of slots and numbers, with where they stand, and without large inputs. */
   public Map<RunInfo, RunHead> awake() {
     Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
       for (long run : awake(slot)) {
-        RunInfo info = Stored.info(run, present(keys.info(slot, run)));
+        RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
         awake.put(info, head(info));
       }
     }
