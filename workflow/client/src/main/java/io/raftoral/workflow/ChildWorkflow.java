@@ -10,7 +10,8 @@ public interface ChildWorkflow<O extends @Nullable Object> {
   /**
    * Waits durably for the child's end, and returns its result.
    *
-   * @throws WorkflowFailedException if it did not complete, or was not started because its id belongs to another run
+   * @throws WorkflowFailedException if it did not complete, or was not started because its id belongs to another run. Its
+   *     {@link WorkflowFailedException#status() status} tells a failed child from a cancelled or terminated one
    */
   O result();
 }

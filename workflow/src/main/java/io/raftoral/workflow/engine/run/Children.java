@@ -152,7 +152,7 @@ final class Children {
     private final Type resultType;
 
     /** What the child came to, once that was asked for. */
-    private @Nullable Result result;
+    private Outcome.@Nullable ChildEnded end;
 
     Child(String id, Type resultType) {
       this.id = id;
@@ -166,7 +166,7 @@ final class Children {
 
     @Override
     public O result() {
-      Result known = result;
+      Outcome.ChildEnded known = end;
       if (known == null) {
         Outcome outcome =
             context.waits().await(
@@ -174,14 +174,14 @@ final class Children {
                     new Operation.Wait(
                         Operation.Purpose.CHILD, id, signals, new Operation.Span(sinceMs, RunHead.NEVER), null),
                 this);
-        known = ((Outcome.ChildEnded) outcome).result();
-        result = known;
+        known = (Outcome.ChildEnded) outcome;
+        end = known;
       }
-      if (known instanceof Result.Failure failure) {
+      if (known.result() instanceof Result.Failure failure) {
         throw failure.explain(
-            new WorkflowFailedException("child workflow \"" + id + "\"", failure.type(), failure.message()));
+            new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
       }
-      return context.value("child " + id, resultType, known);
+      return context.value("child " + id, resultType, known.result());
     }
 
     /** Of children that have ended one after the other is taken without a commit in between. */
@@ -219,8 +219,11 @@ final class Children {
         return null;
       }
       Result came = context.services().reader().result(child, head);
-      return new Outcome.ChildEnded(
-          id, came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came);
+      Result kept = came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came;
+      // A replica of an older release would ignore the status, and its copy of the parent could take another path.
+      return context.services().capabilities().format() < Format.FOURTH
+          ? new Outcome.ChildEnded(id, kept)
+          : new Outcome.ChildEnded(id, kept, head.status());
     }
   }
 }

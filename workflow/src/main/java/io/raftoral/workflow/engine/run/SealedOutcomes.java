@@ -92,7 +92,7 @@ final class SealedOutcomes {
       }
       case Outcome.ChildEnded c -> {
         Result result = results.apply(c.result());
-        yield result == c.result() ? c : new Outcome.ChildEnded(c.workflowId(), result);
+        yield result == c.result() ? c : new Outcome.ChildEnded(c.workflowId(), result, c.status());
       }
       case Outcome.ChildStarted c -> {
         ChildStart s = c.start();

@@ -186,7 +186,22 @@ public sealed interface Outcome {
   record ChildStarted(ChildStart start) implements Outcome {}
 
   /** A child is over. */
-  record ChildEnded(String workflowId, Result result) implements Outcome {}
+  record ChildEnded(String workflowId, Result result, RunStatus status) implements Outcome {
+    /** A child that completed or failed, as its result says. Formats before the fourth record nothing else. */
+    public ChildEnded(String workflowId, Result result) {
+      this(workflowId, result, result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED);
+    }
+
+    private WorkflowProto.ChildEnded.Builder message() {
+      WorkflowProto.ChildEnded.Builder out = WorkflowProto.ChildEnded.newBuilder().setWorkflowId(workflowId).setResult(Result.encode(result));
+      return status == RunStatus.COMPLETED || status == RunStatus.FAILED ? out : out.setStatus(Stored.status(status));
+    }
+
+    private static ChildEnded of(WorkflowProto.ChildEnded in) {
+      Result result = Result.decode(in.getResult());
+      return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, Stored.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
+    }
+  }
 
   /** Which code the run has, from here on. */
   record VersionMarked(String changeId, int version) implements Outcome {}
@@ -301,9 +316,7 @@ public sealed interface Outcome {
       case BranchEnded b ->
           builder.setBranchEnded(WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
       case ChildStarted c -> builder.setChildStarted(child(c.start()));
-      case ChildEnded c ->
-          builder.setChildEnded(
-              WorkflowProto.ChildEnded.newBuilder().setWorkflowId(c.workflowId()).setResult(Result.encode(c.result())));
+      case ChildEnded c -> builder.setChildEnded(c.message());
       case VersionMarked v ->
           builder.setVersionMarked(
               WorkflowProto.VersionMarked.newBuilder().setChangeId(v.changeId()).setVersion(v.version()));
@@ -380,8 +393,7 @@ public sealed interface Outcome {
       case JOINED -> new Joined(outcome.getJoined().hasDecidedBy() ? outcome.getJoined().getDecidedBy() : -1);
       case BRANCH_ENDED -> new BranchEnded(Result.decode(outcome.getBranchEnded().getResult()));
       case CHILD_STARTED -> new ChildStarted(child(outcome.getChildStarted()));
-      case CHILD_ENDED ->
-          new ChildEnded(outcome.getChildEnded().getWorkflowId(), Result.decode(outcome.getChildEnded().getResult()));
+      case CHILD_ENDED -> ChildEnded.of(outcome.getChildEnded());
       case VERSION_MARKED ->
           new VersionMarked(outcome.getVersionMarked().getChangeId(), outcome.getVersionMarked().getVersion());
       case KIND_NOT_SET -> throw new UnknownCommandException("a kind of outcome");
