@@ -55,7 +55,7 @@ final class PutQueueCommand implements Callable<Integer> {
   @Option(
       names = "--burst",
       paramLabel = "N",
-      description = "How many may begin at once if none has for a while (default: what comes due in 50 ms, and one more).")
+      description = "How many may start at once after an idle period (default: 1 plus the whole number of starts that the rate allows in 50 ms).")
   private @Nullable Integer burst;
 
   @Option(names = "--waiting", paramLabel = "N", description = "How many may wait; more are refused.")

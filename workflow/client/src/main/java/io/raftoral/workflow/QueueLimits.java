@@ -76,9 +76,12 @@ public record QueueLimits(int running, int runningPerKey, int rate, Duration per
     return new QueueLimits(running, changed, rate, period, burst, waiting, keptFor, longSleep);
   }
 
-  /** The same with another rate, and as {@code burst} what comes due within 50 ms, and one more. */
+  /**
+   * The same with another rate. Also sets {@code burst} to 1 plus the whole number of starts that the rate allows in 50 ms, so rates below
+   * 20 per second never start two at once.
+   */
   public QueueLimits withRate(int changed, Duration each) {
-    long burstAtOnce = 1 + Math.ceilDiv(Math.max(0L, changed) * BURST_MS, Math.max(1, each.toMillis()));
+    long burstAtOnce = 1 + Math.max(0L, changed) * BURST_MS / Math.max(1, each.toMillis());
     return new QueueLimits(running, runningPerKey, changed, each, (int) Math.min(MAX_RATE, burstAtOnce), waiting, keptFor, longSleep);
   }
 

@@ -168,7 +168,7 @@ public record RaftoralProperties(
    * @param runningPerKey how many of one key; 0 for any number
    * @param rate how many may begin in a period; 0 for any number
    * @param period of the rate
-   * @param burst how many may begin at once if none has for a while; what comes due in 50 ms, and one more, unless set
+   * @param burst how many may start at once after an idle period; by default 1 plus the whole number of starts that the rate allows in 50 ms
    * @param waiting how many may wait
    * @param keptFor how long the place of a side effect is kept at least if it is interrupted or its node dies: longer than any of its calls takes
    * @param longSleep a run that sleeps for so long gives its place back; 0 if none does
