@@ -66,7 +66,8 @@ public record RunActivity(
 
   /**
    * Since when the run should have made progress and has not: an effect runs that reports nothing, or fails again and again, or
-   * the run's code does not come to an end, or cannot go on. Null while it waits for a time, a signal, a child or its branches.
+   * the run's code does not come to an end, or cannot go on. Null while it waits for a time, a signal, a child, a queue permit or its
+   * branches, unless that wait is deadlocked or names a queue that does not exist.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
@@ -74,8 +75,13 @@ public record RunActivity(
         Instant begun = failingSince == null ? since : failingSince;
         yield reportedAt != null && reportedAt.isAfter(begun) ? reportedAt : begun;
       }
-      default -> null;
+      default -> isBlockedWait() ? since : null;
     };
+  }
+
+  /** An error without a failed attempt explains why a wait for a child or a permit cannot end. */
+  private boolean isBlockedWait() {
+    return (kind.equals("child") || kind.equals("queue")) && failingSince == null && !error.isEmpty();
   }
 
   /** Whether that is at least so long ago. */
@@ -109,7 +115,7 @@ public record RunActivity(
     if (failingSince != null) {
       text.append(", fails since ").append(shown(failingSince)).append(" with ").append(error);
     }
-    return text.toString();
+    return isBlockedWait() ? text.append(": ").append(error).toString() : text.toString();
   }
 
   /** What it does, without since when and where. */

@@ -73,6 +73,7 @@ final class RunFinder {
     List<RunSummary> found = new ArrayList<>();
     ChangeQuestion change = new ChangeQuestion(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
+    QueueDiagnosis diagnosis = diagnosis();
     int[] examined = {0};
     String[] next = {""};
     StateReader.RunVisitor visitor =
@@ -86,7 +87,7 @@ final class RunFinder {
           }
           examined[0]++;
           if (passes(filter, wanted, info, head) && change.passes(info)) {
-            RunSummary run = summary(info, head, activities(info, head));
+            RunSummary run = summary(info, head, activities(info, head, diagnosis));
             if (filter.stuckFor() == null || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
               found.add(run);
             }
@@ -114,10 +115,11 @@ final class RunFinder {
       change.conclude();
       return new RunMatches(due, "", RunMatches.UNKNOWN, due.size(), index.state());
     }
+    QueueDiagnosis diagnosis = diagnosis();
     RunMatches found = index.search(
         search,
         (slot, number) -> {
-          if (filter.stuckFor() != null && !isStuck(slot, number, filter.stuckFor(), now)) {
+          if (filter.stuckFor() != null && !isStuck(slot, number, filter.stuckFor(), now, diagnosis)) {
             return null;
           }
           RunInfo info = reader.info(slot, number);
@@ -125,7 +127,7 @@ final class RunFinder {
           if (info == null || head == null || !passes(filter, wanted, info, head) || !change.passes(info)) {
             return null;
           }
-          return new RunMatches.Match(summary(info, head, activities(info, head)), parent(info), failure(info, head), searchable.of(info));
+          return new RunMatches.Match(summary(info, head, activities(info, head, diagnosis)), parent(info), failure(info, head), searchable.of(info));
         },
         !wanted.stream().allMatch(want -> searchable.has(want.variable())) || filter.stuckFor() != null || filter.diverged() || filter.workflowId() != null
             || SearchConditions.asksForChange(filter),
@@ -154,7 +156,7 @@ final class RunFinder {
       if (head == null || head.status().ended() || !passes(filter, wanted, info, head) || !change.passes(info)) {
         continue;
       }
-      activities(info, head).stream()
+      undiagnosed(info, head).stream()
           .filter(activity -> activity.until() != null && !activity.kind().equals("effect") && activity.until().isBefore(before))
           .min(Comparator.comparing(activity -> Objects.requireNonNull(activity.until())))
           .ifPresent(
@@ -191,7 +193,7 @@ final class RunFinder {
   }
 
   /** Few of very many open runs are stuck: of those that are awake nothing is read to find out, of others their head. */
-  private boolean isStuck(int slot, long run, Duration time, Instant now) {
+  private boolean isStuck(int slot, long run, Duration time, Instant now, QueueDiagnosis diagnosis) {
     Runs open = runs.get();
     RunReplica.State state = open == null ? null : open.state(run);
     // A replica that is blocked here says nothing about a run that sleeps everywhere else.
@@ -200,6 +202,11 @@ final class RunFinder {
         open != null && state != null && (head == null || !head.asleep())
             ? open.activities(run, RunDescription.MAX_ACTIVITIES)
             : head == null ? List.of() : head.activities();
+    if (QueueDiagnosis.applies(head, activities)) {
+      RunInfo info = reader.info(slot, run);
+      RunHead current = head != null ? head : reader.headOrNull(slot, run);
+      activities = info == null || current == null ? List.of() : diagnosis.annotate(info, current, activities);
+    }
     return RunActivity.foremost(activities).filter(activity -> activity.isStuckFor(time, now)).isPresent();
   }
 
@@ -220,6 +227,18 @@ final class RunFinder {
 
   /** What a run does, branch by branch; nothing if it has ended, or if this node does not run its code. */
   List<RunActivity> activities(RunInfo info, RunHead head) {
+    return activities(info, head, diagnosis());
+  }
+
+  private List<RunActivity> activities(RunInfo info, RunHead head, QueueDiagnosis diagnosis) {
+    return diagnosis.annotate(info, head, undiagnosed(info, head));
+  }
+
+  private QueueDiagnosis diagnosis() {
+    return new QueueDiagnosis(reader, this::undiagnosed);
+  }
+
+  private List<RunActivity> undiagnosed(RunInfo info, RunHead head) {
     if (head.status().ended()) {
       return List.of();
     }
