@@ -3,8 +3,11 @@ package io.raftoral.console;
 import io.raftoral.console.RunRoutes.RunView;
 import io.raftoral.console.web.Json;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +21,9 @@ final class Csv {
 
   private static final List<String> COLUMNS =
       List.of("workflow", "run", "type", "version", "status", "started", "ended", "parent", "error");
+
+  /** Put before the name of a searchable value if another column has that name. */
+  private static final String VALUE_PREFIX = "values.";
 
   /**
    * What a spreadsheet would not show as it is: a formula, which it would even carry out, and digits of which it would make another
@@ -37,7 +43,26 @@ final class Csv {
   }
 
   byte[] head() {
-    return (MARK + line(Stream.concat(COLUMNS.stream(), searchable.stream().map(Csv::text)))).getBytes(StandardCharsets.UTF_8);
+    return (MARK + line(Stream.concat(COLUMNS.stream(), valueHeadings().stream().map(Csv::text)))).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** A unique heading for each searchable value. Case is ignored, because spreadsheets and databases ignore it in column names. */
+  private List<String> valueHeadings() {
+    Set<String> used = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    used.addAll(COLUMNS);
+    // Names that are free keep their heading, so they are reserved before any other name gets a prefix.
+    Set<String> free = searchable.stream().filter(used::add).collect(Collectors.toSet());
+    List<String> headings = new ArrayList<>();
+    for (String name : searchable) {
+      String heading = name;
+      if (!free.contains(name)) {
+        do {
+          heading = VALUE_PREFIX + heading;
+        } while (!used.add(heading));
+      }
+      headings.add(heading);
+    }
+    return headings;
   }
 
   /**

@@ -116,6 +116,8 @@ final class EventRoutes {
 
     /** Until the page is gone. */
     void run() throws IOException {
+      // A topic may have nothing to send, and the page counts as connected only once it has received something.
+      write(": connected\n\n");
       while (true) {
         for (String topic : topics) {
           guarded(

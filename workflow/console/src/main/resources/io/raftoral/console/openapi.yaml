@@ -163,7 +163,8 @@ paths:
         A page is full unless the list is over, or `where` has looked through very many runs one by one: then `examined` says how many, and
         `nextPageToken` where to go on. With `Accept: application/x-ndjson` all matches arrive as they are found, one run a
         line, without pages; stop reading when you have enough. With `Accept: text/csv` they are a table that spreadsheets open: texts
-        stay texts, whatever they begin with, and searchable values have columns.
+        stay texts, whatever they begin with, and searchable values have columns. A value whose name is already a column, such as `status`,
+        gets the heading `values.status`.
       parameters:
         - {$ref: "#/components/parameters/type"}
         - {$ref: "#/components/parameters/status"}
@@ -934,7 +935,7 @@ components:
     stuckSeconds:
       name: stuckSeconds
       in: query
-      description: Only open runs in trouble, whose effect or code has got nowhere for so many seconds
+      description: Only open runs that have been stuck for so many seconds, in a side effect, in their code, in a queue deadlock or on a missing queue
       schema: {type: integer, minimum: 0}
     diverged:
       name: diverged
@@ -1768,7 +1769,7 @@ components:
         runningPerKey: {type: integer, minimum: 0, default: 0}
         rate: {type: integer, minimum: 0, maximum: 1000000, default: 0, description: "So many begin in a period"}
         periodMs: {type: integer, format: int64, minimum: 1, maximum: 86400000, default: 1000}
-        burst: {type: integer, minimum: 1, maximum: 1000000, description: "At once, if none has begun for a while. What comes due in 50 ms, and one more, unless said"}
+        burst: {type: integer, minimum: 1, maximum: 1000000, description: "How many may start at once after an idle period. Defaults to 1 plus the whole number of starts that the rate allows in 50 ms"}
         waiting: {type: integer, format: int64, minimum: 1, default: 1000000}
         keptForMs: {type: integer, format: int64, minimum: 5000, maximum: 86400000, default: 40000, description: "How long the place of a side effect is kept at least if it is interrupted or its node dies"}
         longSleepMs: {type: integer, format: int64, minimum: 0, default: 0, description: "A run that sleeps for so long gives its place back; 0 if none does"}

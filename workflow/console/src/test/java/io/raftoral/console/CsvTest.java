@@ -2,10 +2,25 @@ package io.raftoral.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CsvTest {
+  @ParameterizedTest
+  @CsvSource({
+    "status customer, values.status customer",
+    "Status error, values.Status values.error",
+    "status values.status, values.values.status values.status",
+    "amount Amount, amount values.Amount"
+  })
+  void everyColumnHasItsOwnHeading(String searchable, String headings) {
+    String head = new String(new Csv(List.of(searchable.split(" "))).head(), StandardCharsets.UTF_8);
+    assertThat(head.replace("\"", "")).isEqualTo("\uFEFFworkflow,run,type,version,status,started,ended,parent,error," + headings.replace(' ', ',') + "\r\n");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {"=1+1", "+49 30 1", "-1", "@SUM(A1)", "\t=1", "\r=1", " =1", "=HYPERLINK(\"http://x\")\nmore", "0815", "12345678901234567890", "1E5"})
