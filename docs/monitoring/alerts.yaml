@@ -82,8 +82,8 @@ groups:
         expr: max by (cluster) (raftoral_schedules_failing) > 0
         labels: {severity: warning}
         annotations:
-          summary: "One run after the other fails of {{ $value }} schedules of {{ $labels.cluster }}"
-          action: "raftoral schedule list names them, and schedule describe has their last runs."
+          summary: "{{ $value }} schedules of {{ $labels.cluster }} fail repeatedly or refer to a missing queue"
+          action: "raftoral schedule list shows the last run of each schedule. schedule describe shows recent runs and a missing queue."
 
       - alert: RaftoralQueueStands
         expr: max by (cluster, queue) (raftoral_queue_waiting) > 0 unless max by (cluster, queue) (increase(raftoral_queue_begun_total[15m])) > 0

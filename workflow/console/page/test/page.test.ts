@@ -476,6 +476,14 @@ task(
 );
 
 task(
+  'A schedule says that its queue does not exist',
+  async page => {
+    await sees(page, 'queue reports does not exist: every run is skipped');
+  },
+  '#/schedule/nightly-report',
+);
+
+task(
   'A schedule is paused, resumed and caught up with',
   async page => {
     await page.getByRole('button', { name: 'Pause…' }).click();

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useTopic } from '../api/live';
 import { useLoad } from '../api/load';
-import type { RunPage, Schedule, ScheduleList, ValueText } from '../api/types';
+import type { QueueList, RunPage, Schedule, ScheduleList, ValueText } from '../api/types';
 import { count } from '../model/text';
 import { duration } from '../model/time';
 import { address, type Route } from '../router';
@@ -150,6 +150,23 @@ const HAPPENS: Record<string, string> = { timer: 'goes on after its pause', retr
 
 type ScheduleDetail = Omit<Schedule, 'input'> & { input?: ValueText };
 
+/** The queue of a schedule's runs. It is looked up again whenever a run is skipped. */
+function ScheduleQueue({ name, skipped }: { name: string; skipped: number }): JSX.Element {
+  const queues = useLoad('queues', signal => get<QueueList>(['queues'], {}, signal), skipped).data?.queues;
+  return queues === undefined || queues.some(queue => queue.queue === name) ? (
+    <span>
+      in queue{' '}
+      <a href={address(['queue', name])}>
+        <Text value={name} max={100} />
+      </a>
+    </span>
+  ) : (
+    <span class="bad-text">
+      queue <Text value={name} max={100} /> does not exist: every run is skipped
+    </span>
+  );
+}
+
 export function ScheduleView({ route }: { route: Route }): JSX.Element {
   const id = route.path[1] ?? '';
   const mayAct = useMayAct();
@@ -197,6 +214,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
           </a>
         </span>
         <span>{timing(schedule)}</span>
+        {schedule.queue !== undefined && <ScheduleQueue name={schedule.queue.name} skipped={schedule.skipped} />}
         <span>
           {count(schedule.started)} started, {count(schedule.skipped)} skipped
           {schedule.waiting > 0 && ', ' + count(schedule.waiting) + ' waiting'}

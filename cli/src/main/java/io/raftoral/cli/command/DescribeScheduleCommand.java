@@ -1,6 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
@@ -47,9 +48,11 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     }
     ScheduleDescription schedule;
     RunDescription last;
+    boolean queueMissing;
     try (RaftoralClient cluster = client.connect()) {
       schedule = cluster.schedules().describe(id);
       last = last(cluster, schedule.lastWorkflowId());
+      queueMissing = isMissing(cluster, schedule.options().queue());
     }
     List<Instant> upcoming = schedule.upcoming(times);
     if (client.json()) {
@@ -58,7 +61,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       ObjectNode headers = json.putObject("headers");
       schedule.options().headers().forEach(headers::put);
       if (schedule.options().queue() != null) {
-        json.put("queue", schedule.options().queue().queue());
+        json.put("queue", schedule.options().queue().queue()).put("queueMissing", queueMissing);
       }
       ArrayNode array = json.putArray("upcoming");
       upcoming.forEach(time -> array.add(time.toString()));
@@ -67,7 +70,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       }
       screen.line(Json.text(json));
     } else {
-      print(schedule, last, upcoming);
+      print(schedule, last, upcoming, queueMissing);
     }
     return ExitCode.OK;
   }
@@ -81,7 +84,11 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     }
   }
 
-  private void print(ScheduleDescription schedule, @Nullable RunDescription last, List<Instant> upcoming) {
+  private static boolean isMissing(RaftoralClient cluster, @Nullable QueueEntry entry) {
+    return entry != null && cluster.queues().list().stream().noneMatch(queue -> queue.name().equals(entry.queue()));
+  }
+
+  private void print(ScheduleDescription schedule, @Nullable RunDescription last, List<Instant> upcoming, boolean queueMissing) {
     Facts facts = new Facts();
     facts.add("schedule", schedule.id());
     facts.add("type", schedule.type());
@@ -93,7 +100,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     facts.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
     facts.add("catch-up", Durations.text(schedule.options().catchUp()));
     if (schedule.options().queue() != null) {
-      facts.add("queue", schedule.options().queue().queue());
+      facts.add("queue", schedule.options().queue().queue() + (queueMissing ? " (does not exist: every run is skipped)" : ""));
     }
     facts.add("created", Times.seconds(schedule.created()));
     facts.add("runs", schedule.started() + " started, " + schedule.skipped() + " skipped, " + schedule.waiting() + " waiting");

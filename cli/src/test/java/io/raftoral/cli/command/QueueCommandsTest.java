@@ -102,6 +102,18 @@ class QueueCommandsTest {
     assertFails(ExitCode.REFUSED, "there is no queue of the name", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "nowhere");
   }
 
+  @Test
+  void aScheduleWhoseQueueDoesNotExistIsRefusedOrShownAsSuch() {
+    String[] create = {"schedule", "create", "nightly", "--type", "counter", "--input", ENDLESS, "--every", "24h", "--queue", "reports"};
+    assertFails(ExitCode.REFUSED, "there is no queue", create);
+    run("queue", "put", "reports");
+    run(create);
+    assertThat(run("schedule", "describe", "nightly")).doesNotContain("does not exist");
+    run("queue", "delete", "reports");
+    assertThat(run("schedule", "describe", "nightly")).contains("reports (does not exist");
+    assertThat(json("schedule", "describe", "nightly").path("queueMissing").booleanValue()).isTrue();
+  }
+
   private static String[] with(String[] args, String... more) {
     return Stream.concat(Stream.of(args), Stream.of(more)).toArray(String[]::new);
   }

@@ -63,10 +63,11 @@ public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<Strin
   }
 
   /**
-   * Options with another {@code queue}. A run that waits there is open. A time whose run the queue does not take, since it is full, drains
-   * or is not there, counts as skipped.
+   * Options with another {@code queue}. A queued run counts as open for the overlap policy. A due time is skipped if the queue is full,
+   * is draining or has been deleted.
    *
-   * @throws RefusedException from the call that uses it, with code {@code UNAVAILABLE}, while a member of the cluster runs an older release
+   * @throws RefusedException from the call that uses it, with code {@code UNAVAILABLE}, while a member of the cluster runs an older release;
+   *     with code {@code UNKNOWN_WORKFLOW} if the queue does not exist
    */
   public ScheduleOptions withQueue(QueueEntry changed) {
     return new ScheduleOptions(overlap, catchUp, headers, changed);

@@ -97,6 +97,7 @@ final class RestartCommands {
     if (!known) {
       checkRun(source, asked);
       checkPosition(source, position);
+      checkQueue(source);
     }
     // Before the signals themselves are read: whatever comes from now on is not in the command.
     RunHead head = reader.head(source);
@@ -128,6 +129,16 @@ final class RestartCommands {
       throw Commands.bad(
           "workflow \"" + source.workflowId() + "\" has continued as run " + source.run() + ", and position " + asked.position()
               + " is one of run " + asked.run() + ": look at its history again");
+    }
+  }
+
+  /** A finished run needs a new permit. Restarting it without its queue would silently bypass the queue's limits. */
+  private void checkQueue(RunInfo source) {
+    RunInfo.Queued queued = source.origin().queued();
+    if (queued != null && reader.status(source).ended() && !reader.hasQueue(queued.entry().queue())) {
+      throw Commands.bad(
+          "workflow \"" + source.workflowId() + "\" was not restarted: there is no queue \"" + queued.entry().queue()
+              + "\" any more; create it with raftoral queue put, or start a new run");
     }
   }
 

@@ -4,6 +4,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.Schedules;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,9 +21,16 @@ final class QueueDeclarations implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeclarations.class);
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
+  /** How long startup waits, so that runners and listeners normally find the queues. Short, because there may be no majority yet. */
+  private static final Duration STARTUP_WAIT = Duration.ofSeconds(3);
+
+  /** How long a call of the {@code Schedules} bean waits. */
+  private static final Duration CALL_WAIT = Duration.ofSeconds(10);
+
   private final RaftoralClient client;
   private final Map<String, QueueLimits> queues;
   private @Nullable Thread thread;
+  private volatile boolean stopped;
 
   QueueDeclarations(RaftoralClient client, Map<String, QueueLimits> queues) {
     this.client = client;
@@ -30,10 +38,42 @@ final class QueueDeclarations implements SmartLifecycle {
   }
 
   @Override
-  public synchronized void start() {
-    if (thread == null && !queues.isEmpty()) {
+  public void start() {
+    await(STARTUP_WAIT);
+  }
+
+  /** The client's schedules. Calls first wait for the declarations, because a schedule whose queue does not exist is refused. */
+  Schedules schedules() {
+    if (queues.isEmpty()) {
+      return client.schedules();
+    }
+    return Later.of(
+        Schedules.class,
+        () -> {
+          if (!stopped) {
+            await(CALL_WAIT);
+          }
+          return client.schedules();
+        });
+  }
+
+  private void await(Duration timeout) {
+    if (queues.isEmpty()) {
+      return;
+    }
+    try {
+      declaring().join(timeout);
+    } catch (InterruptedException closing) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized Thread declaring() {
+    if (thread == null) {
+      stopped = false;
       thread = Thread.ofVirtual().name("raftoral-queues").start(() -> queues.forEach(this::declare));
     }
+    return thread;
   }
 
   private void declare(String name, QueueLimits limits) {
@@ -68,6 +108,7 @@ final class QueueDeclarations implements SmartLifecycle {
 
   @Override
   public synchronized void stop() {
+    stopped = true;
     if (thread != null) {
       thread.interrupt();
       thread = null;

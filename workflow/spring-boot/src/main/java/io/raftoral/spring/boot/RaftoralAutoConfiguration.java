@@ -61,8 +61,8 @@ public final class RaftoralAutoConfiguration {
   /** Starts workflows again and again. */
   @Bean
   @ConditionalOnMissingBean
-  Schedules raftoralSchedules(RaftoralClient client) {
-    return client.schedules();
+  Schedules raftoralSchedules(QueueDeclarations queues) {
+    return queues.schedules();
   }
 
   /** Lets workflows wait for their turn. */

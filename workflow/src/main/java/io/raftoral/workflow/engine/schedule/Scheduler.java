@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.schedule;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.run.ClusterCapabilities;
 import io.raftoral.workflow.engine.run.GroupClock;
@@ -55,8 +56,11 @@ public final class Scheduler {
    */
   private final Map<String, ZoneRules> zones = new ConcurrentHashMap<>();
 
-  /** Schedules whose last runs have failed, as long as this node leads. */
+  /** Schedules whose last runs have failed or whose queue does not exist, as long as this node leads. */
   private final Set<String> failures = ConcurrentHashMap.newKeySet();
+
+  /** The missing queue that was last logged for each schedule. */
+  private final Map<String, String> warned = new ConcurrentHashMap<>();
 
   /** How many looks were asked for since the last one began. */
   private final AtomicInteger asked = new AtomicInteger();
@@ -94,21 +98,26 @@ public final class Scheduler {
   /** A schedule has changed. */
   public void changed(Applied.Rescheduled schedule) {
     if (proposer.leads()) {
-      fails(schedule.id(), schedule.failing());
+      fails(schedule.id(), schedule.failing(), schedule.missingQueue());
       see(schedule.zone());
       look();
     }
   }
 
-  private void fails(String id, boolean failing) {
-    if (failing) {
+  private void fails(String id, boolean failing, String missingQueue) {
+    if (missingQueue.isEmpty()) {
+      warned.remove(id);
+    } else if (!missingQueue.equals(warned.put(id, missingQueue))) {
+      LOG.warn("schedule {} skips its runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule", id, missingQueue);
+    }
+    if (failing || !missingQueue.isEmpty()) {
       failures.add(id);
     } else {
       failures.remove(id);
     }
   }
 
-  /** Of how many schedules the last runs have failed, one after the other; 0 where this node does not lead. */
+  /** The number of schedules whose last two runs failed or whose queue does not exist; 0 if this node is not the leader. */
   public int failing() {
     return proposer.leads() ? failures.size() : 0;
   }
@@ -202,10 +211,12 @@ public final class Scheduler {
     }
     zones.clear();
     failures.clear();
+    warned.clear();
     boolean[] all = {true};
     reader.schedules(
         schedule -> {
-          fails(schedule.id(), schedule.progress().isFailing());
+          QueueEntry entry = schedule.queue();
+          fails(schedule.id(), schedule.progress().isFailing(), entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
           if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
             see(cron.zone());
             all[0] &= !retimed(schedule, nowMs);

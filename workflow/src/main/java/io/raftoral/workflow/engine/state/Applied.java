@@ -68,8 +68,9 @@ public sealed interface Applied {
    *
    * @param zone of its times; empty if they are of none
    * @param failing whether its last runs have failed
+   * @param missingQueue the name of its queue if that does not exist, otherwise empty
    */
-  record Rescheduled(String id, String zone, boolean failing) implements Applied {}
+  record Rescheduled(String id, String zone, boolean failing, String missingQueue) implements Applied {}
 
   /** At this time a queue may let runs begin, though nothing else happens; never if it is {@code Long.MAX_VALUE}. */
   record QueueDue(String queue, long dueMs) implements Applied {}

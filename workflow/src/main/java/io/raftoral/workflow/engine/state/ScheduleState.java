@@ -44,7 +44,14 @@ final class ScheduleState {
       writer.batch.put(writer.keys.scheduleDue(after.progress().nextMs(), id), new byte[0]);
     }
     writer.put(writer.keys.schedule(id), after.encode().toByteArray());
-    writer.events.add(new Applied.Rescheduled(id, after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "", after.progress().isFailing()));
+    String zone = after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "";
+    writer.events.add(new Applied.Rescheduled(id, zone, after.progress().isFailing(), missingQueue(after)));
+  }
+
+  /** The name of the schedule's queue if that does not exist, otherwise empty. */
+  private String missingQueue(Schedule schedule) {
+    QueueEntry entry = schedule.queue();
+    return entry == null || queues.find(entry.queue()) != null ? "" : entry.queue();
   }
 
   private void remove(Schedule schedule) {
@@ -52,7 +59,7 @@ final class ScheduleState {
       writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
     }
     writer.delete(writer.keys.schedule(schedule.id()));
-    writer.events.add(new Applied.Rescheduled(schedule.id(), "", false));
+    writer.events.add(new Applied.Rescheduled(schedule.id(), "", false, ""));
   }
 
   void create(Command.CreateSchedule c) {
@@ -63,6 +70,8 @@ final class ScheduleState {
       reception = Applied.Reception.KNOWN;
     } else if (!c.seen().isEmpty() && (known == null || !known.isAs(c.seen(), false))) {
       reception = Applied.Reception.SCHEDULE_CHANGED;
+    } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(wanted).isEmpty()) {
+      reception = Applied.Reception.QUEUE_GONE;
     } else if (known != null && c.replace()) {
       put(known, changed(known, wanted));
       reception = Applied.Reception.ACCEPTED;
