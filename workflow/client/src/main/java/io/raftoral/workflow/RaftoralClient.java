@@ -224,7 +224,7 @@ public interface RaftoralClient extends AutoCloseable {
   /**
    * Restarts a workflow from a position of its journal, as a new run of the same id; for operators. The old run ends if it is
    * open. What was recorded up to the position is kept, and not done again; signals that were received later are delivered
-   * again.
+   * again. The new run keeps the headers and the queue of the start, and gets its full timeout again.
    *
    * @param position the last one of the main branch that is kept, as {@link #history} shows it; 0 to begin anew
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} for a position that is not there or
