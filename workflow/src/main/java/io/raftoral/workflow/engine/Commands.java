@@ -512,7 +512,14 @@ final class Commands {
   }
 
   private Command backfill(ChangeSchedule change, long nowMs, List<Long> timesMs) {
-    String type = known(change).type();
+    Schedule schedule = known(change);
+    QueueEntry entry = schedule.queue();
+    if (entry != null && !reader.hasQueue(entry.queue())) {
+      throw bad(
+          "schedule \"" + schedule.id() + "\" started no run: there is no queue \"" + entry.queue()
+              + "\"; create it with raftoral queue put, or change the schedule");
+    }
+    String type = schedule.type();
     int newest = capabilities.newest(type);
     int version = newest == ClusterCapabilities.NONE ? startable(type, 0).version() : newest;
     return new Command.ChangeSchedule(
@@ -549,8 +556,19 @@ final class Commands {
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
   }
 
-  /** What the client of an applied request is told; null if it was accepted. */
-  static @Nullable RaftoralException refusal(Applied.Requested request) {
+  /** The quoted name of the queue that a start or a schedule refers to. */
+  private static String queueOf(Command command) {
+    QueueEntry entry =
+        switch (command) {
+          case Command.StartAgain again -> again.queue();
+          case Command.CreateSchedule create -> create.schedule().queue();
+          default -> null;
+        };
+    return entry == null ? "" : "\"" + entry.queue() + "\"";
+  }
+
+  /** What the client that proposed {@code command} is told; null if the request was accepted. */
+  static @Nullable RaftoralException refusal(Applied.Requested request, Command command) {
     String id = request.workflowId();
     return switch (request.reception()) {
       case ACCEPTED, KNOWN -> null;
@@ -585,7 +603,8 @@ final class Commands {
       case QUEUE_GONE ->
           new RefusedException(
               RefusedException.Code.UNKNOWN_WORKFLOW,
-              "workflow \"" + id + "\" was not started: there is no queue of the name that it was to wait in; create it first");
+              (command instanceof Command.CreateSchedule ? "schedule \"" + id + "\" was not saved" : "workflow \"" + id + "\" was not started")
+                  + ": there is no queue of the name " + queueOf(command) + "; raftoral queue list shows the queues, and queue put creates one");
       case QUEUE_CHANGED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
@@ -596,15 +615,16 @@ final class Commands {
       case QUEUE_FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: as many runs wait in its queue as may; try again later");
+              "workflow \"" + id + "\" was not started: queue " + queueOf(command) + " is full; try again later");
       case QUEUE_DRAINS ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: its queue takes no more runs until it is resumed; try again later");
+              "workflow \"" + id + "\" was not started: queue " + queueOf(command) + " takes no more runs until it is resumed; try again later");
       case DUPLICATE ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "workflow \"" + id + "\" was not started: another run waits in the queue under the same deduplication key");
+              "workflow \"" + id + "\" was not started in queue " + queueOf(command)
+                  + ": another run waits in the queue under the same deduplication key");
     };
   }
 

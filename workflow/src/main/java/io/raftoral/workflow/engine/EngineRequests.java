@@ -432,21 +432,21 @@ public final class EngineRequests {
 
   /** Another request was applied, or found nothing that it could change. */
   void applied(Applied.Requested request) {
-    RaftoralException refusal = Commands.refusal(request);
     for (Proposal proposal : take(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
       if (!isHeard(proposal)) {
         continue;
       }
+      RaftoralException refusal = Commands.refusal(request, proposal.command);
       if (refusal == null) {
         proposal.answer.complete(new Answer.Accepted());
       } else {
         proposal.answer.completeExceptionally(refusal);
       }
     }
-    if (refusal != null) {
+    if (request.reception() != Applied.Reception.ACCEPTED && request.reception() != Applied.Reception.KNOWN) {
       // A start has failed: the run does not take its signal, or the queue not the run.
       take(Key.start(request.workflowId()), proposal -> proposal.request.requestId().equals(request.requestId()))
-          .forEach(proposal -> proposal.answer.completeExceptionally(refusal));
+          .forEach(proposal -> proposal.answer.completeExceptionally(Objects.requireNonNull(Commands.refusal(request, proposal.command))));
     }
   }
 

@@ -376,7 +376,7 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.engine.divergences.last", "seconds", "How long ago that was noticed last", Tags.empty(),
         RaftoralMetrics::sinceDivergence);
     to.current(
-        "raftoral.schedules.failing", "Schedules whose last two runs have failed, told by the leader", now -> now.engine().failingSchedules());
+        "raftoral.schedules.failing", "Schedules whose last two runs failed or whose queue does not exist, reported by the leader", now -> now.engine().failingSchedules());
     to.gauge(
         "raftoral.engine.runs.limit", "Open runs past which starts are refused", now -> now.engine().maxOpenRuns());
     to.current(
