@@ -260,11 +260,11 @@ final class QueueState {
   }
 
   /** The same for one that goes on from a position of {@code source}, after that has lost its place; null if the queue is gone. */
-  RunInfo.@Nullable Queued ticketAgain(RunInfo source) {
+  RunInfo.@Nullable Queued ticketAgain(RunInfo source, long timeoutMs) {
     RunInfo.Queued before = source.origin().queued();
     return before == null || !queues.containsKey(before.entry().queue())
         ? null
-        : ticket(before.entry().withDeduplicationKey(""), RunInfo.Origin.NO_DEADLINE);
+        : ticket(before.entry().withDeduplicationKey(""), timeoutMs);
   }
 
   private LiveQueue queue(QueueEntry entry) {

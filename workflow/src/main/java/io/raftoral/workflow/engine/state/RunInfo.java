@@ -60,6 +60,7 @@ public record RunInfo(
    * @param family the run for whose children its own pass, since it has taken them over; {@link #NOBODY} if it has none but its own
    * @param queued how it came through a queue; null if it was not started into one
    * @param counts what the effects of the runs have {@linkplain io.raftoral.workflow.EffectCounts counted} that it continues
+   * @param timeoutMs the timeout of its start, for restarts; {@link #NO_DEADLINE} if it has none, and in formats before the fourth
    */
   public record Origin(
       long deadlineMs,
@@ -74,7 +75,8 @@ public record RunInfo(
       long delayMs,
       long family,
       @Nullable Queued queued,
-      Map<String, Long> counts) {
+      Map<String, Long> counts,
+      long timeoutMs) {
     /** Of a run that may take as long as it does. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
@@ -82,58 +84,63 @@ public record RunInfo(
     public static final long NOBODY = 0;
 
     /** A client has started it, and its time is not limited. */
-    public static final Origin CLIENT = new Origin(NO_DEADLINE, NOBODY, 0, ParentClosePolicy.ABANDON, NOBODY, "", NOBODY, null, Map.of(), 0, NOBODY, null, Map.of());
+    public static final Origin CLIENT = new Origin(NO_DEADLINE, NOBODY, 0, ParentClosePolicy.ABANDON, NOBODY, "", NOBODY, null, Map.of(), 0, NOBODY, null, Map.of(), NO_DEADLINE);
 
     /** The same with another deadline. */
     public Origin withDeadlineMs(long changed) {
-      return new Origin(changed, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts);
+      return new Origin(changed, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    /** The same with another timeout. */
+    Origin withTimeoutMs(long changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, changed);
     }
 
     /** Of the run that {@code run}, which has this origin, goes on as. */
     Origin continuing(RunInfo run) {
       return new Origin(
-          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NOBODY, queued, counts);
+          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NOBODY, queued, counts, timeoutMs);
     }
 
     /** The same, started by a schedule. */
     public Origin withSchedule(String changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, changed, restartOf, startInput, headers, delayMs, family, queued, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, changed, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
     /** The same, going on from a position of an earlier run of the id. */
     public Origin withRestartOf(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, changed, startInput, headers, delayMs, family, queued, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, changed, startInput, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
     /** The same, with the children of another run. */
     Origin withFamily(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, changed, queued, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, changed, queued, counts, timeoutMs);
     }
 
     /** The same with another delay. */
     Origin withDelayMs(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, changed, family, queued, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, changed, family, queued, counts, timeoutMs);
     }
 
     /** The same, started into a queue; null for none. */
     Origin withQueued(@Nullable Queued changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, changed, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, changed, counts, timeoutMs);
     }
 
     /** The same with other counts. */
     Origin withCounts(Map<String, Long> changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed, timeoutMs);
     }
 
     private Origin withoutStartInput() {
       return startInput == null
           ? this
-          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts);
+          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
     /** The same with other headers. */
     Origin withHeaders(Map<String, String> changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts);
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts, timeoutMs);
     }
   }
 

@@ -18,11 +18,13 @@ final class Starts {
   private final StateWriter writer;
   private final Signals signals;
   private final QueueState queues;
+  private final RunTimeouts timeouts;
 
   Starts(StateWriter writer, Signals signals, QueueState queues) {
     this.writer = writer;
     this.signals = signals;
     this.queues = queues;
+    timeouts = new RunTimeouts(writer);
   }
 
   // --------------------------------------------------------------------------------------------- clients
@@ -68,7 +70,8 @@ final class Starts {
   }
 
   private RunInfo begin(Command.Start start, @Nullable QueueEntry queue) {
-    RunInfo.Origin origin = RunInfo.Origin.CLIENT.withHeaders(start.headers()).withDelayMs(start.delayMs());
+    RunInfo.Origin origin =
+        RunInfo.Origin.CLIENT.withHeaders(start.headers()).withDelayMs(start.delayMs()).withTimeoutMs(timeouts.stored(start.timeoutMs()));
     if (queue != null) {
       RunInfo.Queued place = queues.ticket(queue, start.timeoutMs());
       OpenRun run = writer.create(start.workflowId(), start.type(), start.version(), start.input(), origin.withQueued(place));
@@ -126,7 +129,8 @@ final class Starts {
               0,
               RunInfo.Origin.NOBODY,
               null,
-              Map.of());
+              Map.of(),
+              timeouts.stored(child.timeoutMs()));
       QueueEntry queue = child.queue();
       if (queue == null || queues.find(queue.queue()) == null) {
         // One that was deleted just now holds nobody up.
@@ -147,6 +151,7 @@ final class Starts {
         info.origin()
             .continuing(info)
             .withFamily(ended.handsOnChildren() ? info.family() : RunInfo.Origin.NOBODY)
+            .withTimeoutMs(timeouts.inherited(info))
             .withCounts(ended.counts());
     signals.carryOver(run, writer.begin(info.workflowId(), info.type(), version, input, origin));
   }
@@ -188,6 +193,7 @@ final class Starts {
         source
             .origin()
             .withDeadlineMs(RunInfo.Origin.NO_DEADLINE)
+            .withTimeoutMs(timeouts.inherited(source))
             .continuing(source)
             // So the run that has started them is kept as long as this one is.
             .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NOBODY : source.family())
@@ -195,9 +201,12 @@ final class Starts {
             // The timer before its code is the first position, if any is kept.
             .withDelayMs(r.parts().stream().allMatch(part -> part.outcomes().isEmpty()) ? 0 : source.origin().delayMs());
     // One that runs hands on its place in a queue; all others wait for one again.
-    RunInfo.Queued again = runs ? null : queues.ticketAgain(source);
+    RunInfo.Queued again = runs ? null : queues.ticketAgain(source, origin.timeoutMs());
     if (!runs) {
       origin = origin.withQueued(again);
+    }
+    if (again == null) {
+      origin = origin.withDeadlineMs(timeouts.deadlineMs(origin, r));
     }
     OpenRun run = writer.create(source.workflowId(), source.type(), r.version(), source.input(), origin);
     for (Command.Restart.Part part : r.parts()) {

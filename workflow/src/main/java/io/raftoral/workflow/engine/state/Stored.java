@@ -143,6 +143,9 @@ final class Stored {
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
       builder.setDeadlineMs(origin.deadlineMs());
     }
+    if (origin.timeoutMs() != RunInfo.Origin.NO_DEADLINE) {
+      builder.setTimeoutMs(origin.timeoutMs());
+    }
     if (origin.parent() != RunInfo.Origin.NOBODY) {
       builder
           .setParent(WorkflowProto.RunRef.newBuilder().setRun(origin.parent()).setSlot(origin.parentSlot()))
@@ -198,7 +201,8 @@ final class Stored {
             info.getDelayMs(),
             info.getFamily(),
             info.hasQueued() ? queued(info.getQueued()) : null,
-            counts(info.getCountsList())),
+            counts(info.getCountsList()),
+            info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot());
   }
