@@ -68,6 +68,27 @@ class WatchdogTest {
     runtime.close();
   }
 
+  @Test
+  void aLoopThatSpendsItsTimeInEngineMethodsIsReportedAtItsOwnLine() {
+    WorkflowEngine engine =
+        running(
+            (context, input) -> {
+              while (!released.get()) {
+                try {
+                  // Fails inside the engine, before any operation is recorded.
+                  context.replicated("", String.class, "");
+                } catch (IllegalArgumentException retried) {
+                  Thread.onSpinWait();
+                }
+              }
+              return input;
+            });
+    await().until(() -> !told.isEmpty());
+    assertThat(told.element().message()).contains("WatchdogTest.java:");
+    released.set(true);
+    ends(engine);
+  }
+
   private static void ends(WorkflowEngine engine) {
     await().until(() -> engine.status().endedRuns() == 1);
     await().until(() -> engine.status().stuckRuns() == 0);

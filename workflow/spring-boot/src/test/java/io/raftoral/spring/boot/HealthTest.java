@@ -2,10 +2,16 @@ package io.raftoral.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.NodeHealth;
+import io.raftoral.workflow.NodeProblem;
+import io.raftoral.workflow.RaftoralNode;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +21,7 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
 import org.springframework.boot.health.autoconfigure.application.AvailabilityHealthContributorAutoConfiguration;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -68,6 +75,22 @@ class HealthTest {
                   .containsEntry("leader", "n1")
                   .containsEntry("blockedRuns", 0L);
             });
+  }
+
+  private static Health healthWith(NodeProblem.Severity severity) {
+    NodeHealth health = new NodeHealth(null, "n1", true, 1, true, 1, 0, 0, 0, 0, List.of(new NodeProblem("kind", severity, "what to do")));
+    RaftoralNode node =
+        (RaftoralNode) Proxy.newProxyInstance(HealthTest.class.getClassLoader(), new Class<?>[] {RaftoralNode.class}, (_, _, _) -> health);
+    return Objects.requireNonNull(new RaftoralHealthIndicator(node).health());
+  }
+
+  @Test
+  void aNodeWithAProblemIsNeverUp() {
+    assertThat(healthWith(NodeProblem.Severity.UNAVAILABLE).getStatus()).isEqualTo(Status.DOWN);
+    Health degraded = healthWith(NodeProblem.Severity.DEGRADED);
+    assertThat(degraded.getStatus().getCode()).isEqualTo("DEGRADED");
+    assertThat(degraded.getDetails()).containsEntry("problems", Map.of("kind", "what to do"));
+    assertThat(StatusAggregator.getDefault().getAggregateStatus(degraded.getStatus(), Status.UP)).isEqualTo(Status.UP);
   }
 
   /** Starting does not wait for the others, and the process is not restarted because they are missing. */

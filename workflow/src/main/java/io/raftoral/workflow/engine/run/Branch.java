@@ -4,6 +4,7 @@ import io.raftoral.workflow.Current;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.RunHead;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class Branch implements Lingering.Sender {
   /** Says that the thread does not wait for something to come. */
   static final long NOT_IDLE = -1;
+
+  /** A discarded thread that starts this many operations is catching the errors that should unwind it. More than a journal holds by default. */
+  private static final int MAX_OPERATIONS_AFTER_DISCARD = 100_000;
 
   /** The branch whose thread is running. */
   private static final ScopedValue<Branch> CURRENT = ScopedValue.newInstance();
@@ -49,6 +53,9 @@ final class Branch implements Lingering.Sender {
   /** What it has asked for that may take its time, null while it does something else. */
   private volatile @Nullable Operation asked;
 
+  /** Confined to the thread. */
+  private int operationsAfterDiscard;
+
   // Guarded by the run's lock.
 
   private EngineRuntime.@Nullable EngineThread thread;
@@ -64,6 +71,10 @@ final class Branch implements Lingering.Sender {
   private long reportedMs;
 
   private boolean over;
+  private boolean abandoned;
+
+  /** Whether the watchdog has found the thread overdue, and the thread has not parked since. */
+  private boolean seenOverdue;
 
   /** What a branch waits for at the end of its journal, on the node that is active. */
   @FunctionalInterface
@@ -195,6 +206,7 @@ final class Branch implements Lingering.Sender {
    * @param meanwhile handles signals and updates that the journal may hold before the outcome; null if it holds none
    */
   Outcome perform(Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> meanwhile) {
+    parkIfIgnoringDiscard();
     scope.checkMayBegin(operation);
     if (!operation.lasts()) {
       return outcome(operation, action, meanwhile);
@@ -206,6 +218,15 @@ final class Branch implements Lingering.Sender {
       return outcome(operation, action, meanwhile);
     } finally {
       asked = before;
+    }
+  }
+
+  /** A retry loop that catches {@link Throwable} would spin forever once it is discarded. Parked, it at least uses no CPU. */
+  private void parkIfIgnoringDiscard() {
+    if (!incarnation.isAlive() && ++operationsAfterDiscard > MAX_OPERATIONS_AFTER_DISCARD) {
+      while (true) {
+        services.runtime().park();
+      }
     }
   }
 
@@ -227,6 +248,7 @@ final class Branch implements Lingering.Sender {
 
   /** Waits for one of several things. */
   Outcome await(Operation operation, Waiting waiting) {
+    parkIfIgnoringDiscard();
     scope.checkMayBegin(operation);
     asked = operation;
     Outcome arrived = journal.await(operation, waiting);
@@ -344,6 +366,7 @@ final class Branch implements Lingering.Sender {
   private void parks(boolean idle, long untilMs) {
     journal.sendLingering();
     parked = true;
+    seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
     if (idle) {
       waited = true;
@@ -443,6 +466,7 @@ final class Branch implements Lingering.Sender {
 
   /** Leaves the thread where it is. */
   void abandon() {
+    abandoned = true;
     parked = false;
   }
 
@@ -456,6 +480,9 @@ final class Branch implements Lingering.Sender {
   /** Ends the thread at its next operation. */
   void die() {
     journal.drop();
+    if (thread != null && !abandoned) {
+      thread.discard(!effects.occupiesThread());
+    }
     effects.die();
     wakeUp();
   }
@@ -515,10 +542,22 @@ final class Branch implements Lingering.Sender {
   }
 
   /**
-   * Where the thread is if it has been in the workflow's code since before {@code sinceNanos}, without waiting for the engine.
-   * Null if it has not, empty if it has ended.
+   * The thread's stack if it has been in workflow code since before {@code sinceNanos}; otherwise null. A thread that is found inside
+   * the engine may have just been woken, so it counts only if it has not parked since the previous call. That catches loops that spend
+   * most of their time in engine methods, such as reading a variable.
    */
-  StackTraceElement @Nullable [] busySince(long sinceNanos) {
-    return parked || thread == null || effects.occupiesThread() || movedNanos - sinceNanos > 0 ? null : thread.stackTrace();
+  StackTraceElement @Nullable [] stuckSince(long sinceNanos) {
+    if (parked || thread == null || effects.occupiesThread() || movedNanos - sinceNanos > 0) {
+      seenOverdue = false;
+      return null;
+    }
+    StackTraceElement[] stack = thread.stackTrace();
+    boolean inEngine = !ThreadStacks.isSuspendedInEngine(stack) && ThreadStacks.applicationFrame(stack).isPresent();
+    boolean stuck = ThreadStacks.isInApplicationCode(stack) || seenOverdue && inEngine;
+    seenOverdue = !ThreadStacks.isSuspendedInEngine(stack);
+    if (stuck) {
+      thread.markStuck();
+    }
+    return stuck ? stack : null;
   }
 }

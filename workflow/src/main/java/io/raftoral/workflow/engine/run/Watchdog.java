@@ -6,12 +6,12 @@ import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,20 +41,6 @@ final class Watchdog {
 
   /** How much of a stack is reported. */
   private static final int MAX_FRAMES = 32;
-
-  /** The engine, and what it works with. */
-  private static final List<String> ENGINE =
-      List.of(
-          "io.raftoral.workflow.engine.run.",
-          "io.raftoral.workflow.engine.runtime.",
-          "io.raftoral.workflow.engine.state.",
-          "io.raftoral.workflow.base.",
-          "io.raftoral.workflow.payload.",
-          "io.raftoral.workflow.wire.",
-          "io.raftoral.proto.",
-          "com.google.protobuf.",
-          "tools.jackson.");
-  private static final List<String> JDK = List.of("java.", "jdk.", "sun.");
 
   private final RunServices services;
   private final Collection<RunHost> hosts;
@@ -309,7 +295,7 @@ final class Watchdog {
       busy = branches.stream().anyMatch(Branch::busy);
       stack = busySince(branches, sinceNanos);
     }
-    RunProblem problem = stack != null && inWorkflowCode(stack) ? problem(host, stack) : null;
+    RunProblem problem = stack != null ? problem(host, stack) : null;
     boolean found;
     try (ShortLock _ = host.hold()) {
       found = host.blockage().stuck(problem);
@@ -324,18 +310,18 @@ final class Watchdog {
 
   /** Where the first thread is that has been in the workflow's code for too long; null if none is. */
   private static StackTraceElement @Nullable [] busySince(Collection<Branch> branches, long sinceNanos) {
+    StackTraceElement @Nullable [] first = null;
+    // Every branch is inspected, so that each stuck thread gets its carrier replaced.
     for (Branch branch : branches) {
-      StackTraceElement @Nullable [] stack = branch.busySince(sinceNanos);
-      if (stack != null) {
-        return stack;
-      }
+      StackTraceElement @Nullable [] stack = branch.stuckSince(sinceNanos);
+      first = first == null ? stack : first;
     }
-    return null;
+    return first;
   }
 
   private RunProblem problem(RunHost host, StackTraceElement[] stack) {
-    String line =
-        Arrays.stream(stack).filter(frame -> !isOf(JDK, frame)).findFirst().map(ApplicationFrames::shown).orElse("");
+    String line = ThreadStacks.location(stack);
+    StackTraceElement[] shown = ThreadStacks.isInApplicationCode(stack) ? stack : ThreadStacks.fromApplicationFrame(stack);
     return new RunProblem(
         RunProblem.Kind.STUCK,
         "the thread of " + host.info().workflowId() + " has not come out of the workflow's code for more than "
@@ -345,31 +331,18 @@ final class Watchdog {
         "",
         "",
         line,
-        frames(stack, MAX_FRAMES));
+        frames(shown, MAX_FRAMES));
   }
 
   /** The innermost lines of a stack, at most {@code max}, without those of the engine that has called them. */
   static List<String> frames(StackTraceElement[] stack, int max) {
     List<String> frames = new ArrayList<>();
     for (StackTraceElement frame : stack) {
-      if (isOf(ENGINE, frame) || frames.size() == max) {
+      if (ThreadStacks.isEngine(frame) || frames.size() == max) {
         break;
       }
       frames.add(ApplicationFrames.shown(frame));
     }
     return frames;
-  }
-
-  /** Whether the innermost frame that is not the JDK's is the workflow's. */
-  private static boolean inWorkflowCode(StackTraceElement[] stack) {
-    return Arrays.stream(stack)
-        .filter(frame -> !isOf(JDK, frame))
-        .findFirst()
-        .map(frame -> !isOf(ENGINE, frame))
-        .orElse(false);
-  }
-
-  private static boolean isOf(List<String> packages, StackTraceElement frame) {
-    return packages.stream().anyMatch(frame.getClassName()::startsWith);
   }
 }

@@ -41,7 +41,12 @@ public final class ThreadStacks {
 
   /** The innermost frame of application code. */
   public static Optional<StackTraceElement> applicationFrame(StackTraceElement[] stack) {
-    return Arrays.stream(stack).filter(frame -> !isJdk(frame) && !isEngine(frame)).findFirst();
+    return Arrays.stream(fromApplicationFrame(stack)).findFirst();
+  }
+
+  /** The stack without the JDK and engine frames that application code has called. */
+  public static StackTraceElement[] fromApplicationFrame(StackTraceElement[] stack) {
+    return Arrays.stream(stack).dropWhile(frame -> isJdk(frame) || isEngine(frame)).toArray(StackTraceElement[]::new);
   }
 
   /** The innermost frame of application code, formatted for a message. */

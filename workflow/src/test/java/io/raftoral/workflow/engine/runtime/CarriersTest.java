@@ -86,6 +86,30 @@ class CarriersTest {
   }
 
   @Test
+  void threadsThatAreNotSideEffectsAreFoundAndCompensatedFor() throws InterruptedException {
+    CountDownLatch last = new CountDownLatch(1);
+    CountDownLatch spinning = new CountDownLatch(GUESTS);
+    try (VirtualThreadRuntime _ = new VirtualThreadRuntime("n")) {
+      List<Thread> threads = new ArrayList<>();
+      for (int i = 0; i < GUESTS; i++) {
+        threads.add(
+            Thread.startVirtualThread(
+                () -> {
+                  spinning.countDown();
+                  while (last.getCount() > 0) {
+                    Thread.onSpinWait();
+                  }
+                }));
+      }
+      spinning.await();
+      assertThat(new Carriers().mounts()).containsKeys(threads.stream().map(Thread::threadId).toArray(Long[]::new));
+      Thread.startVirtualThread(last::countDown).join();
+    } finally {
+      last.countDown();
+    }
+  }
+
+  @Test
   void virtualThreadsGoOnWhileCodeComputes() throws InterruptedException {
     CountDownLatch last = new CountDownLatch(1);
     List<Runnable> guests = new ArrayList<>();
