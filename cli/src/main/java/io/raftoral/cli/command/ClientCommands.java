@@ -63,6 +63,7 @@ public final class ClientCommands {
   public static CommandLine cluster(Screen screen, Map<String, String> environment) {
     return new CommandLine(new ClusterGroup())
         .addSubcommand(new StatusCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Add(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Promote(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)));

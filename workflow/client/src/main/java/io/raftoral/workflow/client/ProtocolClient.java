@@ -48,6 +48,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -401,6 +402,24 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public Backup backup(Path file, boolean stale) {
     return BackupFile.fetch(file, stale, wanted -> ask(wanted, Answer.BackupPart.class));
+  }
+
+  /**
+   * Passes the parts of a consistent image of the state to {@code parts}, as {@link #backup} would write them.
+   *
+   * @throws RefusedException if the node that provides the image is lost before the last part
+   */
+  public void readState(Consumer<byte[]> parts) {
+    Answer.BackupPart part = ask(new Request.TakeBackup("", new byte[0], false), Answer.BackupPart.class);
+    String view = part.view();
+    while (!part.view().isEmpty()) {
+      parts.accept(part.data());
+      if (part.next().length == 0) {
+        return;
+      }
+      part = ask(new Request.TakeBackup(view, part.next(), false), Answer.BackupPart.class);
+    }
+    throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node was lost before its whole state was read; try again");
   }
 
   @Override

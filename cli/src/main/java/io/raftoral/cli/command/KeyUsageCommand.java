@@ -1,0 +1,110 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.client.BackupFile;
+import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.engine.state.KeyUsage;
+import io.raftoral.workflow.engine.state.KeyUsage.Holders;
+import io.raftoral.workflow.engine.state.KeyUsage.Usage;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** {@code cluster keys}. */
+@Command(
+    name = "keys",
+    description = {
+      "Show which encryption keys the stored runs and schedules still need.",
+      "Reads the whole state, as a backup does, and needs no keys."
+    },
+    mixinStandardHelpOptions = true,
+    footer = {"", "The rotation procedure is in docs/encryption.md."})
+final class KeyUsageCommand implements Callable<Integer> {
+  private final Screen screen;
+
+  @Mixin private final ConnectionOptions options;
+
+  @Option(names = "--backup", paramLabel = "FILE", description = "Read this backup instead of the running cluster.")
+  private @Nullable Path backup;
+
+  @Option(names = "--require-unused", paramLabel = "KEY", description = "Exit with code 1 if the key with this ID is still needed.")
+  private @Nullable String requiredUnused;
+
+  KeyUsageCommand(Screen screen, ConnectionOptions options) {
+    this.screen = screen;
+    this.options = options;
+  }
+
+  @Override
+  public Integer call() {
+    List<Usage> usages = scan();
+    if (options.json()) {
+      screen.line(Json.text(json(usages)));
+    } else {
+      print(usages);
+    }
+    if (usages.stream().anyMatch(usage -> usage.key().equals(requiredUnused))) {
+      screen.err().println("raftoral: key " + requiredUnused + " is still needed; do not remove it");
+      screen.err().flush();
+      return ExitCode.FAILED;
+    }
+    return ExitCode.OK;
+  }
+
+  private List<Usage> scan() {
+    KeyUsage usage = new KeyUsage();
+    if (backup != null) {
+      var _ = BackupFile.read(backup, usage::add);
+    } else {
+      try (RaftoralClient client = options.connect()) {
+        ((ProtocolClient) client).readState(usage::add);
+      }
+    }
+    return usage.finish();
+  }
+
+  private void print(List<Usage> usages) {
+    if (usages.isEmpty()) {
+      screen.line("no stored value is encrypted");
+    }
+    for (Usage usage : usages) {
+      screen.line("key " + usage.key());
+      print("open runs     ", usage.openRuns());
+      print("finished runs ", usage.finishedRuns());
+      print("schedules     ", usage.schedules());
+      if (usage.otherRecords().count() > 0) {
+        screen.line("  other records  " + usage.otherRecords().count());
+      }
+    }
+  }
+
+  private void print(String label, Holders holders) {
+    String examples = holders.count() == 0 ? "" : ", such as " + String.join(", ", holders.examples());
+    screen.line("  " + label + " " + holders.count() + examples);
+  }
+
+  private static ObjectNode json(List<Usage> usages) {
+    ObjectNode json = Json.object();
+    ArrayNode keys = json.putArray("keys");
+    for (Usage usage : usages) {
+      ObjectNode key = keys.addObject().put("key", usage.key());
+      put(key, "openRuns", usage.openRuns());
+      put(key, "finishedRuns", usage.finishedRuns());
+      put(key, "schedules", usage.schedules());
+      key.put("otherRecords", usage.otherRecords().count());
+    }
+    return json;
+  }
+
+  private static void put(ObjectNode key, String name, Holders holders) {
+    ArrayNode examples = key.putObject(name).put("count", holders.count()).putArray("examples");
+    holders.examples().forEach(examples::add);
+  }
+}
