@@ -12,6 +12,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.index.EncryptedFields;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.Searchable;
 import io.raftoral.workflow.engine.run.GroupClock;
@@ -179,17 +180,28 @@ final class RunFinder {
         && (!filter.diverged() || !reader.divergences(info).isEmpty());
   }
 
+  /** Whether a run meets all conditions. Throws if only an encrypted value could decide that. */
   private boolean hold(List<Wanted> wanted, RunInfo info) {
-    return wanted.stream()
-        .allMatch(
-            want -> {
-              if (searchable.has(want.variable())) {
-                String value = searchable.of(info, want.variable());
-                return value != null && want.match().matches(value.getBytes(StandardCharsets.UTF_8));
-              }
-              byte[] json = reader.variable(info, want.variable());
-              return json != null && !Envelopes.isSealed(json) && want.match().matches(json);
-            });
+    String encryptedName = null;
+    for (Wanted want : wanted) {
+      String name = want.variable();
+      boolean indexed = searchable.has(name);
+      byte[] json = indexed ? searchableValue(info, name) : reader.variable(info, name);
+      if (json == null ? indexed && searchable.isEncrypted(info, name) : Envelopes.isSealed(json)) {
+        encryptedName = name;
+      } else if (json == null || !want.match().matches(json)) {
+        return false;
+      }
+    }
+    if (encryptedName != null) {
+      throw EncryptedFields.condition(encryptedName);
+    }
+    return true;
+  }
+
+  private byte @Nullable [] searchableValue(RunInfo info, String name) {
+    String value = searchable.of(info, name);
+    return value == null ? null : value.getBytes(StandardCharsets.UTF_8);
   }
 
   /** Few of very many open runs are stuck: of those that are awake nothing is read to find out, of others their head. */

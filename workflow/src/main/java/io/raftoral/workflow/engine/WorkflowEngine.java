@@ -129,7 +129,7 @@ public final class WorkflowEngine implements StateMachine {
     clock.applied(applier.meta().clockMs());
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels());
     capabilities.replaced(reader.nodes());
-    Searchable searchable = new Searchable(reader, this.types::searchable, this.types.searchable());
+    Searchable searchable = new Searchable(reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
     waits = new Waits(reader, this::isAwake);
     index = new RunIndex(config.node(), reader, searchable, runtime.nowMs());

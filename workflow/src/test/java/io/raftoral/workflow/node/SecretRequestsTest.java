@@ -121,7 +121,7 @@ class SecretRequestsTest {
     client.start(TYPE, "o", new Order("Ada", 1), StartOptions.DEFAULT.withHeader("tenant", "blue"));
     await().until(() -> client.describe("o").variables().containsValue("\"Ada\""));
     RunFilter all = RunFilter.ALL;
-    assertThat(client.list(all.where("name", Comparison.EQUAL, "\"Ada\"")).runs()).isEmpty();
+    assertThatThrownBy(() -> client.list(all.where("name", Comparison.EQUAL, "\"Ada\""))).hasMessageContaining("is encrypted");
     assertThat(client.list(all.where("tenant", Comparison.EQUAL, "\"blue\"")).runs()).hasSize(1);
     assertThat(client.search(RunSearch.ALL).matches()).singleElement()
         .satisfies(match -> assertThat(match.values()).containsExactlyEntriesOf(Map.of("tenant", "\"blue\"")));

@@ -20,6 +20,9 @@ final class FailureTexts {
   /** Of runs that have none. */
   static final int NONE = 0;
 
+  /** Follows the class name if the message is encrypted. No other text ends so, because {@link #alike} replaces digits. */
+  private static final String ENCRYPTED_SUFFIX = "0";
+
   private static final int MAX_TEXTS = 10_000;
   private static final int MAX_CHARS = 200;
   private static final int MAX_COUNTS = 50;
@@ -41,8 +44,10 @@ final class FailureTexts {
     }
     String type = failure.type().substring(failure.type().lastIndexOf('.') + 1);
     // What is encrypted differs for each run.
-    boolean plain = !failure.message().isEmpty() && !Envelopes.isSealed(failure.message());
-    return alike(Texts.start(!plain ? type : type + ": " + failure.message(), MAX_CHARS));
+    if (Envelopes.isSealed(failure.message())) {
+      return alike(Texts.start(type, MAX_CHARS)) + ENCRYPTED_SUFFIX;
+    }
+    return alike(Texts.start(failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
   }
 
   /** A text without what tells one run from the next. */
@@ -82,12 +87,32 @@ final class FailureTexts {
     return found;
   }
 
+  boolean hasEncryptedMessage(int number) {
+    return texts.get(number).endsWith(ENCRYPTED_SUFFIX);
+  }
+
+  /** Whether a search needs no encrypted message: it names the class of an encrypted failure, or one whole group of failures. */
+  boolean isClassOrGroup(String wanted) {
+    boolean[] matching = with(wanted);
+    for (int i = 1; i < matching.length; i++) {
+      if (matching[i] && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(alike(wanted)))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private String shown(int number) {
+    String text = texts.get(number);
+    return hasEncryptedMessage(number) ? text.substring(0, text.length() - ENCRYPTED_SUFFIX.length()) : text;
+  }
+
   /** The most frequent ones, by how many runs have each. */
   List<FailureCount> counts(long[] runs) {
     List<FailureCount> found = new ArrayList<>();
     for (int i = 1; i < runs.length; i++) {
       if (runs[i] > 0) {
-        found.add(new FailureCount(texts.get(i), runs[i]));
+        found.add(new FailureCount(shown(i), runs[i]));
       }
     }
     found.sort(Comparator.comparingLong(FailureCount::runs).reversed().thenComparing(FailureCount::failure));

@@ -87,6 +87,14 @@ final class Lookup {
   /** Which errors are wanted, null for any end. */
   private final boolean @Nullable [] failures;
 
+  /** Whether the wanted failure could be part of an encrypted message. */
+  private final boolean needsMessages;
+
+  /** Whether the free text was looked for in a run with encrypted values, and whether any run has matched. */
+  private boolean skippedEncryptedValues;
+
+  private boolean anyMatch;
+
   private final long startedFrom;
   private final long startedBefore;
   private final long endedFrom;
@@ -96,7 +104,7 @@ final class Lookup {
   private final int[] typeRanks;
 
   /** A condition on a searchable value. */
-  private record ValueCondition(int[] column, ValueTexts.Verdicts verdicts) {
+  private record ValueCondition(String name, int[] column, ValueTexts.Verdicts verdicts) {
     boolean holds(int row) {
       return row < column.length && verdicts.of(column[row]);
     }
@@ -123,9 +131,10 @@ final class Lookup {
     parts = table.valueTexts().with(part);
     values =
         conditions.stream()
-            .map(each -> new ValueCondition(table.values(each.getKey()), table.valueTexts().that(each.getValue())))
+            .map(each -> new ValueCondition(each.getKey(), table.values(each.getKey()), table.valueTexts().that(each.getValue())))
             .toList();
     failures = search.failure().isEmpty() ? null : table.failureTexts().with(search.failure());
+    needsMessages = failures != null && !table.failureTexts().isClassOrGroup(search.failure());
     startedFrom = ms(filter.startedFrom(), Long.MIN_VALUE);
     startedBefore = ms(filter.startedBefore(), Long.MAX_VALUE);
     endedFrom = ms(search.endedFrom(), Long.MIN_VALUE);
@@ -165,19 +174,39 @@ final class Lookup {
         && (search.endedFrom() == null || table.endedMs(row) != 0 && table.endedMs(row) >= endedFrom)
         && (search.endedBefore() == null || table.endedMs(row) != 0 && table.endedMs(row) < endedBefore)
         && (parent == 0 || table.parent(row) == parent)
-        && (failures == null || failures[table.failure(row)])
         && (prefix.length == 0 || table.idStartsWith(row, prefix))
-        && (part.length == 0 || table.idHas(row, part) || valueHas(row))
-        && valuesHold(row);
+        && contentMatches(row);
   }
 
-  private boolean valuesHold(int row) {
+  /** Throws if only encrypted data could decide whether the row matches. */
+  private boolean contentMatches(int row) {
+    boolean needsMessage = needsMessages && table.failureTexts().hasEncryptedMessage(table.failure(row));
+    if (failures != null && !failures[table.failure(row)] && !needsMessage) {
+      return false;
+    }
+    String encryptedName = null;
     for (ValueCondition value : values) {
-      if (!value.holds(row)) {
+      if (isEncrypted(value.column(), row)) {
+        encryptedName = value.name();
+      } else if (!value.holds(row)) {
         return false;
       }
     }
+    if (part.length > 0 && !table.idHas(row, part) && !valueHas(row)) {
+      return false;
+    }
+    if (encryptedName != null) {
+      throw EncryptedFields.condition(encryptedName);
+    }
+    if (needsMessage) {
+      throw EncryptedFields.failureMessage();
+    }
+    anyMatch = true;
     return true;
+  }
+
+  private boolean isEncrypted(int[] column, int row) {
+    return row < column.length && table.valueTexts().isEncrypted(column[row]);
   }
 
   /** Whether the table has counted what is wanted, so that nobody has to go through a million runs to show a hundred. */
@@ -200,6 +229,7 @@ final class Lookup {
       if (row < column.length && parts.of(column[row])) {
         return true;
       }
+      skippedEncryptedValues |= isEncrypted(column, row);
     }
     return false;
   }
@@ -211,6 +241,15 @@ final class Lookup {
    * @param countAll whether the total is wanted, for which all rows are looked at unless it is known
    */
   Found next(@Nullable Place after, int limit, boolean countAll) {
+    Found found = find(after, limit, countAll);
+    // Free text is also how runs are found by ID, so matches are returned even if encrypted values were skipped.
+    if (after == null && !anyMatch && skippedEncryptedValues) {
+      throw EncryptedFields.freeText();
+    }
+    return found;
+  }
+
+  private Found find(@Nullable Place after, int limit, boolean countAll) {
     if ((order == Order.NEWEST || order == Order.OLDEST) && (!countAll || isCounted())) {
       return upTo(after, limit, countAll);
     }

@@ -84,6 +84,6 @@ final class RunGroups {
   private String name(long key) {
     return byVersion
         ? table.typeName((int) (key >> Integer.SIZE)) + " v" + (int) key
-        : table.valueTexts().text((int) key);
+        : table.valueTexts().isEncrypted((int) key) ? "\"(encrypted)\"" : table.valueTexts().text((int) key);
   }
 }

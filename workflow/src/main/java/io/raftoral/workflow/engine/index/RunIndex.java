@@ -15,13 +15,11 @@ import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.engine.state.StateReader;
 import io.raftoral.workflow.payload.JsonMatch;
-import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -188,7 +186,7 @@ public final class RunIndex {
   private RunTable.Row row(RunInfo info, RunStatus status, long endedMs, String failure, String release) {
     return new RunTable.Row(
         info.run(), info.slot(), info.workflowId(), info.type(), info.startedMs(), info.origin().parent(), status, endedMs,
-        failure, searchable.of(info), info.version(), release);
+        failure, searchable.indexed(info), info.version(), release);
   }
 
   // ------------------------------------------------------------------------------------- the own thread
@@ -289,9 +287,7 @@ public final class RunIndex {
   private boolean take(News event) {
     switch (event) {
       case News.Over over -> table.ended(over.run(), over.status(), over.atMs(), over.failure(), over.release());
-      case News.Assigned assigned ->
-          table.changed(
-              assigned.run(), assigned.name(), Objects.requireNonNullElse(SearchValues.of(assigned.json()), ""));
+      case News.Assigned assigned -> table.changed(assigned.run(), assigned.name(), Searchable.indexed(assigned.json()));
       case News.Gone gone -> gone.runs().forEach(table::remove);
       case News.Replaced _ -> {
         return true;

@@ -1,14 +1,17 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.engine.state.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.SearchValues;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,14 +23,17 @@ public final class Searchable {
   private final StateReader reader;
   private final Function<String, List<String>> names;
   private final Collection<String> allNames;
+  private final Envelopes envelopes;
 
   /**
    * Reads values from the state.
    *
    * @param names of what the runs of a type are found by
    * @param allNames those of all types
+   * @param envelopes used only to find out which fields an encrypted input has
    */
-  public Searchable(StateReader reader, Function<String, List<String>> names, Collection<String> allNames) {
+  public Searchable(StateReader reader, Function<String, List<String>> names, Collection<String> allNames, Envelopes envelopes) {
+    this.envelopes = envelopes;
     this.reader = reader;
     this.names = names;
     this.allNames = allNames;
@@ -78,6 +84,43 @@ public final class Searchable {
   private Map<String, String> inputFields(RunInfo info, List<String> wanted) {
     RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
     return complete == null ? Map.of() : SearchValues.fields(complete.input(), wanted);
+  }
+
+  /** The values of a run as the index keeps them: an encrypted value is {@link EncryptedFields#MARKER}. */
+  Map<String, String> indexed(RunInfo info) {
+    Map<String, String> values = new LinkedHashMap<>(of(info));
+    for (String name : names.apply(info.type())) {
+      if (!values.containsKey(name) && isEncrypted(info, name)) {
+        values.put(name, EncryptedFields.MARKER);
+      }
+    }
+    return values;
+  }
+
+  /** A newly assigned value as the index keeps it; empty if it is not searchable. */
+  static String indexed(byte[] assigned) {
+    return Envelopes.isSealed(assigned) ? EncryptedFields.MARKER : Objects.requireNonNullElse(SearchValues.of(assigned), "");
+  }
+
+  /** Whether a run has a searchable value of this name that is encrypted. */
+  public boolean isEncrypted(RunInfo info, String name) {
+    if (!has(info.type(), name)) {
+      return false;
+    }
+    byte[] variable = reader.variable(info, name);
+    if (variable != null) {
+      return Envelopes.isSealed(variable);
+    }
+    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    if (info.origin().headers().containsKey(name) || complete == null || !Envelopes.isSealed(complete.input())) {
+      return false;
+    }
+    try {
+      return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name)).containsKey(name);
+    } catch (PayloadException withoutKey) {
+      // The input may have the field.
+      return true;
+    }
   }
 
   /** One of them, null if the run has none of that name. */

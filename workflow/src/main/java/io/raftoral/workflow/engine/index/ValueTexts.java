@@ -20,6 +20,9 @@ final class ValueTexts {
 
   private int size = 1;
 
+  /** The number of {@link EncryptedFields#MARKER}; negative until a value is encrypted. */
+  private int encrypted = -1;
+
   /** A hash table of numbers, with open addressing. At most two thirds are filled. */
   private int[] numbers = new int[64];
 
@@ -49,6 +52,9 @@ final class ValueTexts {
     }
     System.arraycopy(text, 0, bytes, start, text.length);
     ends[size] = start + text.length;
+    if (json.equals(EncryptedFields.MARKER)) {
+      encrypted = size;
+    }
     numbers[place] = size++;
     if (size * 3L > numbers.length * 2L) {
       int[] more = new int[Math.toIntExact(numbers.length * 2L)];
@@ -76,6 +82,10 @@ final class ValueTexts {
     return place;
   }
 
+  boolean isEncrypted(int number) {
+    return number == encrypted;
+  }
+
   String text(int number) {
     return number == NONE ? "" : new String(bytes, ends[number - 1], ends[number] - ends[number - 1], StandardCharsets.UTF_8);
   }
@@ -99,7 +109,7 @@ final class ValueTexts {
     }
 
     boolean of(int number) {
-      if (number == NONE) {
+      if (number == NONE || isEncrypted(number)) {
         return false;
       }
       if (known[number] == 0) {

@@ -1,0 +1,30 @@
+package io.raftoral.workflow.engine.index;
+
+import io.raftoral.workflow.RefusedException;
+
+/** The errors for searches that depend on encrypted data. Answering them would silently omit matching runs. */
+public final class EncryptedFields {
+  /** Stands in the index for an encrypted value. It is not JSON, so it equals no real value. */
+  static final String MARKER = "encrypted";
+
+  private static final String NARROW = ", or narrow the search to runs that are not encrypted";
+
+  private EncryptedFields() {}
+
+  /** The error for a condition on an encrypted variable or input field. */
+  public static RefusedException condition(String name) {
+    return refusal("\"" + name + "\" is encrypted and cannot be searched; put the value in a searchable header" + NARROW);
+  }
+
+  static RefusedException failureMessage() {
+    return refusal("failure messages are encrypted and cannot be searched; search by the exception's class name" + NARROW);
+  }
+
+  static RefusedException freeText() {
+    return refusal("no ID or header matches; other searchable values are encrypted and cannot be searched");
+  }
+
+  private static RefusedException refusal(String message) {
+    return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
+  }
+}
