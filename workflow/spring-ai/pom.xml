@@ -42,6 +42,10 @@
     <!-- Whose answers hold what has to be in the next request. -->
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-anthropic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-ollama</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bedrockruntime</artifactId><version>2.41.34</version><scope>test</scope></dependency>
+    <!-- For its HTTP client and message class. The chat model of this milestone does not link against Spring AI 2.0.2. -->
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-deepseek</artifactId><version>2.0.0-M2</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-google-genai</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-vector-store-advisor</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-rag</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.ai</groupId><artifactId>spring-ai-mcp</artifactId><scope>test</scope></dependency>

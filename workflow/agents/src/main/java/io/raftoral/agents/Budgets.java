@@ -1,7 +1,9 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.RaftoralException;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,9 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
   /** No prices, and no limits. */
   public static final Budgets NONE = new Budgets(Prices.NONE, Budget.UNLIMITED, null);
 
+  /** The run's counter of responses that reported no token usage. */
+  private static final String WITHOUT_USAGE = "model calls without token usage";
+
   /**
    * Called on the node that is to ask a model.
    *
@@ -22,21 +27,33 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
    * @throws BudgetExceededException if it may not
    */
   void check(EffectContext effect) {
-    check("workflow " + effect.workflowId(), "run", run, Spent.of(effect.counts().sums()));
+    Map<String, Long> counts = effect.counts().sums();
+    check("workflow " + effect.workflowId(), "run", run, Spent.of(counts), counts.containsKey(WITHOUT_USAGE));
     if (tenant != null) {
       String name = tenant.name(effect);
       if (name != null) {
-        check("tenant " + name, "tenant", tenant.budget(), tenant.spent(name));
+        Spent spent = tenant.spent(name);
+        check("tenant " + name, "tenant", tenant.budget(), spent, spent.calls() > 0 && spent.tokens() == 0);
       }
     }
   }
 
-  private void check(String who, String setting, Budget budget, Spent spent) {
+  private void check(String who, String setting, Budget budget, Spent spent, boolean usageMissing) {
     String property = "raftoral.ai.budget." + setting;
-    if (budget.cost() != null && !spent.unpriced().isEmpty()) {
+    boolean costUnknown = budget.cost() != null && !spent.unpriced().isEmpty();
+    String recovery =
+        setting.equals("run")
+            ? ", then restart the run from a position before that call"
+            : ". The tenant stays blocked until the period ends or the limit is removed";
+    if (usageMissing && (costUnknown || budget.tokens() > 0)) {
       throw new BudgetExceededException(
-          who + " has a budget of money, and has asked model " + spent.unpriced() + ", whose price is not known: set raftoral.ai.prices for"
-              + " it, or take " + property + ".cost away; then restart the run");
+          who + " received a model response without token usage, so " + property + " cannot be enforced. Make the provider report usage (for"
+              + " OpenAI streams, stream_options.include_usage), or limit only " + property + ".calls" + recovery);
+    }
+    if (costUnknown) {
+      throw new BudgetExceededException(
+          who + " has a cost budget and called model " + spent.unpriced() + ", whose price is not known. Set raftoral.ai.prices for it, or remove "
+              + property + ".cost" + recovery);
     }
     String usedUp = budget.usedUp(spent);
     if (usedUp != null) {
@@ -54,12 +71,35 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
   ModelAnswer paid(EffectContext effect, ModelAnswer answer) {
     ModelAnswer priced = answer.at(prices.of(answer));
     Spent.of(priced).countIn(effect.counts());
+    if (!answer.tokens().reported()) {
+      effect.counts().add(WITHOUT_USAGE, 1);
+    }
     if (tenant != null) {
       String name = tenant.name(effect);
       if (name != null) {
-        tenant.add(name, Spent.of(priced));
+        tenant.add(name, answer.tokens().reported() ? Spent.of(priced) : estimate(tenant, name, priced));
       }
     }
     return priced;
+  }
+
+  /**
+   * Charges a response without usage as the tenant's average call, so that one such response does not block all of its runs for the rest of
+   * the period. Without an average or a price, the response stays unpriced.
+   */
+  private Spent estimate(TenantBudget budget, String name, ModelAnswer answer) {
+    Spent unknown = Spent.of(answer);
+    Spent before;
+    try {
+      before = budget.spent(name);
+    } catch (RaftoralException unavailable) {
+      return unknown;
+    }
+    if (before.tokens() == 0) {
+      return unknown;
+    }
+    Spent average = before.averageCall();
+    boolean estimateCost = answer.cost() == null && prices.priceOf(answer.model()) != null && average.cost().signum() > 0;
+    return estimateCost ? average : new Spent(1, average.tokens(), unknown.cost(), unknown.unpriced());
   }
 }

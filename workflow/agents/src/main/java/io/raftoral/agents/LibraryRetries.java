@@ -1,13 +1,15 @@
 package io.raftoral.agents;
 
+import static io.raftoral.agents.FieldCopies.fields;
+import static io.raftoral.agents.FieldCopies.open;
+
 import io.raftoral.workflow.ConfigurationException;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -52,8 +54,8 @@ public final class LibraryRetries {
   private final UnaryOperator<Object> target;
   private final String advice;
 
-  /** Each run asks for the same few models; empty for those that need no copy. */
-  private final Map<Object, Optional<Object>> copies = Collections.synchronizedMap(new WeakHashMap<>());
+  /** The copies of each model by timeout, because every run requests the same few. Empty if the model needs no copy. */
+  private final Map<Object, Map<Duration, Optional<Object>>> copies = Collections.synchronizedMap(new WeakHashMap<>());
 
   /** Models of the application in which no retries were found. */
   private final Set<Identity> checked = ConcurrentHashMap.newKeySet();
@@ -104,16 +106,28 @@ public final class LibraryRetries {
    * @throws ConfigurationException if it has retries that cannot be taken out
    */
   public <M> M off(Class<M> kind, M model) {
+    return off(kind, model, ModelCalls.DEFAULT.timeout());
+  }
+
+  /**
+   * Returns a model that sends one request per call and whose client does not time out before the attempt does.
+   *
+   * @param timeout the timeout of one attempt
+   * @throws ConfigurationException if the model has retries that cannot be disabled
+   */
+  public <M> M off(Class<M> kind, M model, Duration timeout) {
     try {
       if (!isOfLibrary(model.getClass())) {
-        checkOnce(model);
+        checkOnce(model, timeout);
         return model;
       }
-      if (!copies.containsKey(model)) {
+      Map<Duration, Optional<Object>> byTimeout = copies.computeIfAbsent(model, any -> new ConcurrentHashMap<>());
+      if (!byTimeout.containsKey(timeout)) {
         Map<Field, Object> changes = changes(model);
-        copies.put(model, changes.isEmpty() ? Optional.empty() : Optional.of(copy(model, changes)));
+        changes.putAll(clientChanges(model, timeout));
+        byTimeout.put(timeout, changes.isEmpty() ? Optional.empty() : Optional.of(FieldCopies.copy(model, changes)));
       }
-      return copies.getOrDefault(model, Optional.empty()).map(kind::cast).orElse(model);
+      return byTimeout.getOrDefault(timeout, Optional.empty()).map(kind::cast).orElse(model);
     } catch (ReflectiveOperationException closed) {
       throw new ConfigurationException("the retries of model " + model.getClass().getName() + " cannot be switched off for workflows: " + advice, closed);
     }
@@ -123,19 +137,19 @@ public final class LibraryRetries {
     return type.getName().startsWith(library);
   }
 
-  private void checkOnce(Object model) throws ReflectiveOperationException {
+  private void checkOnce(Object model, Duration timeout) throws ReflectiveOperationException {
     for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
       checked.remove(gone);
     }
     Identity identity = new Identity(model, collected);
     if (!checked.contains(identity)) {
-      check(model, model, 0);
+      check(model, model, timeout, 0);
       checked.add(identity);
     }
   }
 
   /** Looks for retries in what may be a model, or hold some. */
-  private void check(Object outer, @Nullable Object value, int depth) throws ReflectiveOperationException {
+  private void check(Object outer, @Nullable Object value, Duration timeout, int depth) throws ReflectiveOperationException {
     if (value == null || depth > MAX_DEPTH) {
       return;
     }
@@ -144,10 +158,10 @@ public final class LibraryRetries {
           case Collection<?> all -> leadingModels(all);
           case Map<?, ?> all -> leadingModels(all.values());
           case Object[] all -> Arrays.asList(all);
-          default -> isModel(value) ? partsWithoutRetries(outer, target.apply(value)) : List.of();
+          default -> isModel(value) ? partsWithoutRetries(outer, target.apply(value), timeout) : List.of();
         };
     for (Object each : inner) {
-      check(outer, each, depth + 1);
+      check(outer, each, timeout, depth + 1);
     }
   }
 
@@ -172,11 +186,16 @@ public final class LibraryRetries {
     return found;
   }
 
-  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model) throws ReflectiveOperationException {
+  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model, Duration timeout) throws ReflectiveOperationException {
     if (!changes(model).isEmpty()) {
       throw new ConfigurationException(
           "model " + outer.getClass().getName() + " asks by a " + libraryClass(model).getSimpleName() + " that repeats failed requests by itself,"
               + " beside the durable retries of workflows; within a class of the application that cannot be changed for workflows alone: " + advice);
+    }
+    if (!clientChanges(model, timeout).isEmpty()) {
+      LOG.warn(
+          "Model {} wraps a {}, whose client cannot be adjusted for workflows. Disable the client's retries and set its timeout to at least {}",
+          outer.getClass().getName(), libraryClass(model).getSimpleName(), timeout);
     }
     List<@Nullable Object> parts = new ArrayList<>();
     for (Field each : fields(model.getClass())) {
@@ -214,6 +233,22 @@ public final class LibraryRetries {
     return changes;
   }
 
+  /** Returns the fields that hold a provider's client, with adjusted copies. An unknown client version is left as it is. */
+  private Map<Field, Object> clientChanges(Object model, Duration timeout) {
+    Map<Field, Object> changes = new LinkedHashMap<>();
+    for (Field field : fields(model.getClass())) {
+      try {
+        Object value = isOfLibrary(field.getDeclaringClass()) ? open(field).get(model) : null;
+        if (value != null) {
+          ProviderClients.adjusted(value, timeout).ifPresent(copy -> changes.put(field, copy));
+        }
+      } catch (ReflectiveOperationException | IllegalArgumentException unsupported) {
+        LOG.warn("Cannot adjust {} for workflows. Disable the client's retries and set its timeout to at least {}", field, timeout, unsupported);
+      }
+    }
+    return changes;
+  }
+
   /** These clients can make views of themselves with other options. */
   private static Object client(Class<?> type, Object client) throws ReflectiveOperationException {
     List<Object> builders = new ArrayList<>();
@@ -237,35 +272,5 @@ public final class LibraryRetries {
 
   private static Object call(Object on, String method) throws ReflectiveOperationException {
     return on.getClass().getMethod(method).invoke(on);
-  }
-
-  /** Made as libraries for serialization make objects, without a constructor of its class. */
-  private static Object copy(Object model, Map<Field, Object> changes) throws ReflectiveOperationException {
-    Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
-    Constructor<?> blank =
-        (Constructor<?>)
-            factory
-                .getMethod("newConstructorForSerialization", Class.class, Constructor.class)
-                .invoke(factory.getMethod("getReflectionFactory").invoke(null), model.getClass(), Object.class.getConstructor());
-    Object copy = blank.newInstance();
-    for (Field field : fields(model.getClass())) {
-      open(field).set(copy, changes.containsKey(field) ? changes.get(field) : field.get(model));
-    }
-    return copy;
-  }
-
-  private static Field open(Field field) throws IllegalAccessException {
-    if (!field.trySetAccessible()) {
-      throw new IllegalAccessException(field + " is in a module that is not open");
-    }
-    return field;
-  }
-
-  private static List<Field> fields(Class<?> of) {
-    List<Field> fields = new ArrayList<>();
-    for (Class<?> type = of; type != null; type = type.getSuperclass()) {
-      Arrays.stream(type.getDeclaredFields()).filter(each -> !Modifier.isStatic(each.getModifiers())).forEach(fields::add);
-    }
-    return fields;
   }
 }

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,28 @@ public final class LibraryValues {
   /** An object as what JSON can say. */
   public @Nullable Object write(@Nullable Object value) {
     return describe(value, 0);
+  }
+
+  /** Returns whether {@link #write} records the whole value, without replacing any part of it by its string form. */
+  public boolean isExact(@Nullable Object value) {
+    return isExact(value, 0);
+  }
+
+  private boolean isExact(@Nullable Object value, int depth) {
+    try {
+      plain(value, depth);
+      Collection<?> parts =
+          switch (value) {
+            case Optional<?> optional -> optional.stream().toList();
+            case Collection<?> all -> all;
+            case Map<?, ?> map -> Stream.concat(map.keySet().stream(), map.values().stream()).toList();
+            case Record named -> components(named).values();
+            case null, default -> List.of();
+          };
+      return parts.stream().allMatch(each -> isExact(each, depth + 1));
+    } catch (NoValueException inexact) {
+      return false;
+    }
   }
 
   private @Nullable Object describe(@Nullable Object value, int depth) {
@@ -144,16 +167,24 @@ public final class LibraryValues {
 
   /** With all its components, or not at all: it could not be made of their texts. */
   private Map<String, @Nullable Object> record(Record value, int depth) throws NoValueException {
+    Map<String, @Nullable Object> components = components(value);
+    for (Map.Entry<String, @Nullable Object> each : components.entrySet()) {
+      each.setValue(plain(each.getValue(), depth + 1));
+    }
+    return marked("record", List.of(value.getClass().getName(), components));
+  }
+
+  private static Map<String, @Nullable Object> components(Record value) throws NoValueException {
     Map<String, @Nullable Object> components = new LinkedHashMap<>();
     try {
       for (RecordComponent each : value.getClass().getRecordComponents()) {
         each.getAccessor().setAccessible(true);
-        components.put(each.getName(), plain(each.getAccessor().invoke(value), depth + 1));
+        components.put(each.getName(), each.getAccessor().invoke(value));
       }
     } catch (ReflectiveOperationException | RuntimeException closed) {
       throw new NoValueException(value);
     }
-    return marked("record", List.of(value.getClass().getName(), components));
+    return components;
   }
 
   // ---------------------------------------------------------------------------------------------- reading

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param tokens how many the call has cost
  * @param messages what it said; most models send one
  * @param metadata what the library knows besides
- * @param cost by the prices of when it was asked, null if there are none for the model
+ * @param cost by the prices of when it was asked, null if the model has no price or reported no token usage
  */
 public record ModelAnswer(
     String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata, @Nullable Cost cost) {
@@ -22,6 +22,11 @@ public record ModelAnswer(
   /** An answer of which is not known what it has cost. */
   public ModelAnswer(String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata) {
     this(model, id, tokens, messages, metadata, null);
+  }
+
+  /** Returns the model's name for messages and counters. It is never empty. */
+  String displayName() {
+    return model.isEmpty() ? "(unnamed)" : model;
   }
 
   /** The same answer at a price. */
@@ -52,6 +57,16 @@ public record ModelAnswer(
   public record Tokens(long input, long output, long total, long cacheRead, long cacheWritten) {
     /** Of a provider that does not say. */
     public static final Tokens NONE = new Tokens(0, 0, 0, 0, 0);
+
+    /** Returns the output tokens, including those that appear only in the total, such as Gemini's thinking tokens. */
+    long billedOutput() {
+      return Math.max(output, total - input);
+    }
+
+    /** Returns whether the provider reported any usage. A real call never takes zero tokens. */
+    boolean reported() {
+      return input + billedOutput() > 0;
+    }
 
     /** Those of the request as the provider says them: some leave out what they cache, which the total shows. */
     public long said() {

@@ -157,6 +157,11 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     ModelAnswer answer;
     try {
       answer = answered(effect, call.call());
+    } catch (UnusableAnswerException unusable) {
+      if (unusable.answer().tokens().reported()) {
+        answered(effect, unusable.answer());
+      }
+      throw unusable.retryable() ? unusable : new ModelRefusedException(unusable);
     } catch (Exception failed) {
       throw ProviderFailure.of(failed).told(failed);
     }

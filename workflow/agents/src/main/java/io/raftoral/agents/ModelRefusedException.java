@@ -1,6 +1,6 @@
 package io.raftoral.agents;
 
-/** A provider does not take a request, and would not take it again: a wrong key, an unknown model, a prompt that is too long. */
+/** A model call failed in a way that a retry cannot fix, such as a wrong API key, an unknown model or a tool call over the token limit. */
 public final class ModelRefusedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -11,5 +11,9 @@ public final class ModelRefusedException extends RuntimeException {
    */
   public ModelRefusedException(int status, Throwable cause) {
     super("the provider refuses the request with status " + status + ", and would again: " + cause, cause);
+  }
+
+  ModelRefusedException(UnusableAnswerException cause) {
+    super(cause.getMessage(), cause);
   }
 }

@@ -7,6 +7,7 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,11 +44,15 @@ public record Prices(String currency, Map<String, Price> models) {
       }
     }
 
+    private boolean free() {
+      return Stream.of(input, output, cacheRead, cacheWrite).allMatch(each -> each == null || each.signum() == 0);
+    }
+
     private BigDecimal of(Tokens tokens) {
       BigDecimal fresh = BigDecimal.valueOf(Math.max(0, tokens.input() - tokens.cacheRead() - tokens.cacheWritten()));
       return fresh
           .multiply(input)
-          .add(BigDecimal.valueOf(tokens.output()).multiply(output))
+          .add(BigDecimal.valueOf(tokens.billedOutput()).multiply(output))
           .add(BigDecimal.valueOf(tokens.cacheRead()).multiply(cacheRead == null ? input : cacheRead))
           .add(BigDecimal.valueOf(tokens.cacheWritten()).multiply(cacheWrite == null ? input : cacheWrite));
     }
@@ -58,12 +63,20 @@ public record Prices(String currency, Map<String, Price> models) {
     models = Map.copyOf(models);
   }
 
-  /** What an answer has cost; null if there is no price for its model. */
+  /** Returns the cost of an answer; null if its model has no price, or if the model is not free and reported no token usage. */
   @Nullable Cost of(ModelAnswer answer) {
+    Price price = priceOf(answer.model());
+    if (price == null || !(answer.tokens().reported() || price.free())) {
+      return null;
+    }
+    return new Cost(amount(price.of(answer.tokens()).divide(MILLION, DIGITS, RoundingMode.HALF_UP)), currency);
+  }
+
+  @Nullable Price priceOf(String model) {
     return models.entrySet().stream()
-        .filter(each -> answer.model().startsWith(each.getKey()))
+        .filter(each -> model.startsWith(each.getKey()))
         .max(Comparator.comparingInt(each -> each.getKey().length()))
-        .map(each -> new Cost(amount(each.getValue().of(answer.tokens()).divide(MILLION, DIGITS, RoundingMode.HALF_UP)), currency))
+        .map(Map.Entry::getValue)
         .orElse(null);
   }
 

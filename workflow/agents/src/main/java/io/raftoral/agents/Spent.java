@@ -3,6 +3,7 @@ package io.raftoral.agents;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.base.Texts;
 import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.Map;
 
 /**
@@ -11,7 +12,7 @@ import java.util.Map;
  * @param calls that were answered
  * @param tokens of requests and answers
  * @param cost of all whose models have prices
- * @param unpriced a model without a price that was asked, empty if there was none
+ * @param unpriced the name of a model whose answer could not be priced, empty if there was none
  */
 public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
   /** Nothing yet. */
@@ -29,9 +30,9 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
   static Spent of(ModelAnswer answer) {
     return new Spent(
         1,
-        answer.tokens().input() + answer.tokens().output(),
+        answer.tokens().input() + answer.tokens().billedOutput(),
         answer.cost() == null ? BigDecimal.ZERO : answer.cost().amount(),
-        answer.cost() == null ? answer.model() : "");
+        answer.cost() == null ? answer.displayName() : "");
   }
 
   /** What a run has counted. */
@@ -54,6 +55,11 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
     if (!unpriced.isEmpty() && of(counts.sums()).unpriced().isEmpty()) {
       counts.add(UNPRICED + Texts.start(unpriced, MAX_NAME_CHARS), 1);
     }
+  }
+
+  /** Returns the average usage of one call, rounded up. There must have been at least one call. */
+  Spent averageCall() {
+    return new Spent(1, Math.ceilDiv(tokens, calls), Prices.amount(cost.divide(BigDecimal.valueOf(calls), Prices.DIGITS, RoundingMode.UP)), "");
   }
 
   Spent plus(Spent more) {

@@ -19,7 +19,10 @@ record CachedTokens(long read, long written, boolean isApart) {
   private static final List<String> WRITTEN = List.of("cacheCreationInputTokens", "cacheWriteInputTokens");
 
   static CachedTokens of(TokenUsage usage) {
-    // OpenAI's are a part of the others.
+    // Gemini and OpenAI include cached tokens in the input tokens.
+    if (call(usage, "cachedContentTokenCount") instanceof Number cached) {
+      return new CachedTokens(cached.longValue(), 0, false);
+    }
     Object details = call(usage, "inputTokensDetails");
     return details == null
         ? new CachedTokens(number(usage, READ), number(usage, WRITTEN), true)

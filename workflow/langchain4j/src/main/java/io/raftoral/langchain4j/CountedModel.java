@@ -1,5 +1,7 @@
 package io.raftoral.langchain4j;
 
+import dev.langchain4j.model.chat.ChatModel;
+import dev.langchain4j.model.chat.StreamingChatModel;
 import dev.langchain4j.model.chat.request.ChatRequest;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.chat.response.CompleteResponse;
@@ -69,10 +71,11 @@ final class CountedModel implements InvocationHandler {
   }
 
   private @Nullable Object counted(Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
+    String requestedModel = requestedModel((ChatRequest) arguments[0]);
     Consumer<@Nullable Object> answered =
         value -> {
           if ((value instanceof CompleteResponse event ? event.chatResponse() : value) instanceof ChatResponse response) {
-            counts.accept(RecordedModel.write(response));
+            counts.accept(RecordedModel.write(response, requestedModel));
           }
         };
     if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
@@ -85,6 +88,13 @@ final class CountedModel implements InvocationHandler {
       case Flow.Publisher<?> events -> (Flow.Publisher<Object>) subscriber -> events.subscribe(overheard(subscriber, answered));
       case null, default -> result;
     };
+  }
+
+  private @Nullable String requestedModel(ChatRequest request) {
+    if (request.modelName() != null) {
+      return request.modelName();
+    }
+    return (plain instanceof ChatModel chat ? chat.defaultRequestParameters() : ((StreamingChatModel) plain).defaultRequestParameters()).modelName();
   }
 
   @SuppressWarnings("unchecked") // it takes what the other one takes

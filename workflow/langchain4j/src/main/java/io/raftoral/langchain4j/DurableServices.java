@@ -105,7 +105,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
    */
   public ChatModel model(StreamingChatModel plain) {
     StreamingChatModel model = CountedModel.plain(StreamingChatModel.class, plain);
-    return new RecordedModel(new SpokenModel(model), new SpokenModel(RecordedModel.RETRIES.off(StreamingChatModel.class, model)), models);
+    return new RecordedModel(new SpokenModel(model), new SpokenModel(RecordedModel.RETRIES.off(StreamingChatModel.class, model, models.timeout())), models);
   }
 
   /**
@@ -118,7 +118,7 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
       return plain;
     }
     ChatModel model = CountedModel.plain(ChatModel.class, plain);
-    return new RecordedModel(model, RecordedModel.RETRIES.off(ChatModel.class, model), models);
+    return new RecordedModel(model, RecordedModel.RETRIES.off(ChatModel.class, model, models.timeout()), models);
   }
 
   /** Messages for the input of the next run, in workflow code. A side effect puts what is large into the store, if there is one. */

@@ -24,6 +24,7 @@ import io.raftoral.agents.LibraryValues;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.ModelInput;
+import io.raftoral.agents.UnusableAnswerException;
 import io.raftoral.workflow.Workflow;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ final class RecordedModel implements ChatModel {
   public ChatResponse doChat(ChatRequest request) {
     if (ModelCalls.areRecorded()) {
       ServiceTool.check(request.toolSpecifications());
-      return read(calls.askAloud(news(request), said -> write(ask(restored(request), said))));
+      return read(calls.askAloud(news(request), said -> ask(restored(request), said)));
     }
     if (Workflow.isEffect()) {
       return CountedModel.of(ChatModel.class, model, calls).chat(restored(request));
@@ -82,8 +83,9 @@ final class RecordedModel implements ChatModel {
     return ChatRequest.builder().messages(MessageMedia.change(request.messages(), calls.media()::restored)).parameters(request.parameters()).build();
   }
 
-  private ChatResponse ask(ChatRequest request, Consumer<String> said) throws Exception {
-    return once instanceof SpokenModel spoken ? spoken.chat(request, said) : ModelCalls.countedByCaller(() -> once.chat(request));
+  private ModelAnswer ask(ChatRequest request, Consumer<String> said) throws Exception {
+    ChatResponse response = once instanceof SpokenModel spoken ? spoken.chat(request, said) : ModelCalls.countedByCaller(() -> once.chat(request));
+    return UnusableAnswerException.requireComplete(write(response, request.modelName()), once instanceof SpokenModel);
   }
 
   /** What came since the model spoke last, for people who look at the run. */
@@ -137,7 +139,8 @@ final class RecordedModel implements ChatModel {
         said.thinking() == null ? Map.of() : Map.of(THINKING, said.thinking()));
   }
 
-  static ModelAnswer write(ChatResponse response) {
+  /** Converts a response. If it does not name its model, the requested model is used. */
+  static ModelAnswer write(ChatResponse response, @Nullable String requestedModel) {
     TokenUsage usage = response.tokenUsage();
     ModelAnswer.Message message = write(response.aiMessage(), response.finishReason());
     ModelAnswer.Tokens tokens =
@@ -145,7 +148,8 @@ final class RecordedModel implements ChatModel {
             ? ModelAnswer.Tokens.NONE
             : CachedTokens.of(usage)
                 .with(number(usage.inputTokenCount()), number(usage.outputTokenCount()), number(usage.totalTokenCount()));
-    return new ModelAnswer(text(response.modelName()), text(response.id()), tokens, List.of(message), Map.of());
+    String model = text(response.modelName()).isBlank() ? text(requestedModel) : response.modelName();
+    return new ModelAnswer(model, text(response.id()), tokens, List.of(message), Map.of());
   }
 
   private static String text(@Nullable String text) {

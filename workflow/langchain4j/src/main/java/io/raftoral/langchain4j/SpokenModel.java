@@ -9,6 +9,7 @@ import dev.langchain4j.model.chat.request.ChatRequestParameters;
 import dev.langchain4j.model.chat.response.ChatResponse;
 import dev.langchain4j.model.chat.response.StreamingChatResponseHandler;
 import io.raftoral.agents.ModelCalls;
+import io.raftoral.agents.UnusableAnswerException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -58,7 +59,9 @@ final class SpokenModel implements ChatModel {
   @Override
   public ChatResponse doChat(ChatRequest request) {
     try {
-      return chat(request, nobody -> {});
+      ChatResponse response = chat(request, nobody -> {});
+      UnusableAnswerException.requireComplete(RecordedModel.write(response, request.modelName()), true);
+      return response;
     } catch (RuntimeException failed) {
       throw failed;
     } catch (Exception failed) {

@@ -291,10 +291,10 @@ class AiServiceTest {
             .outputTokenCount(5)
             .totalTokenCount(155)
             .build();
-    ModelAnswer openAi = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(within).build());
+    ModelAnswer openAi = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(within).build(), null);
     assertThat(openAi.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
     assertThat(RecordedModel.read(openAi).tokenUsage()).isEqualTo(new TokenUsage(150, 5, 155));
-    ModelAnswer anthropic = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(new UsageApart()).build());
+    ModelAnswer anthropic = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(new UsageApart()).build(), null);
     assertThat(anthropic.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 15, 100, 40));
     assertThat(RecordedModel.read(anthropic).tokenUsage()).isEqualTo(new TokenUsage(10, 5, 15));
   }
@@ -304,7 +304,7 @@ class AiServiceTest {
     AiMessage said =
         AiMessage.builder().text("two").thinking("she has two").attributes(Map.of("thinking_signature", "c2ln", "n", 5L)).build();
     ChatResponse response = ChatResponse.builder().aiMessage(said).modelName("m").id("a").build();
-    assertThat(RecordedModel.read(RecordedModel.write(response)).aiMessage()).isEqualTo(said);
+    assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(said);
     // For the input of a run that goes on with the conversation.
     AiMessage signed = said.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
     assertThat(ChatMessageDeserializer.messagesFromJson(ChatMessageSerializer.messagesToJson(List.of(signed)))).containsExactly(signed);

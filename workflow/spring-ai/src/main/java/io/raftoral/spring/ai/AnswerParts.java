@@ -1,30 +1,43 @@
 package io.raftoral.spring.ai;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.ai.chat.messages.AssistantMessage;
+import org.springframework.ai.chat.metadata.ChatGenerationMetadata;
 import org.springframework.ai.chat.metadata.ChatResponseMetadata;
 import org.springframework.ai.chat.metadata.Usage;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
 import org.springframework.ai.chat.model.MessageAggregator;
 import org.springframework.ai.content.Media;
+import org.springframework.util.StringUtils;
 import reactor.core.publisher.Sinks;
 
 /**
- * Joins the parts of a streamed answer, which come one after the other. Spring AI's {@link MessageAggregator} alone drops their media, and the
- * tokens of caches, which are most of what Anthropic charges for.
+ * Joins the chunks of a streamed answer. Spring AI's {@link MessageAggregator} alone drops media, cached token counts and the fields of message
+ * subclasses, and it loses the finish reason if another chunk follows.
  */
 final class AnswerParts {
+  /** The metadata key under which Ollama streams its reasoning, as deltas. */
+  private static final String THINKING = "thinking";
+
   private final Sinks.Many<ChatResponse> parts = Sinks.many().unicast().onBackpressureBuffer();
   private final AtomicReference<@Nullable ChatResponse> joined = new AtomicReference<>();
   private final List<Media> media = new ArrayList<>();
 
   /** The last one that has counted both the request and the answer. */
   private @Nullable Usage usage;
+
+  private final List<AssistantMessage> subclassChunks = new ArrayList<>();
+  private final StringBuilder thinking = new StringBuilder();
+
+  /** The metadata of the last chunk in which the provider sent a finish reason. */
+  private ChatGenerationMetadata finish = ChatGenerationMetadata.NULL;
 
   AnswerParts() {
     new MessageAggregator().aggregate(parts.asFlux(), joined::set).subscribe();
@@ -36,7 +49,18 @@ final class AnswerParts {
     }
     parts.tryEmitNext(part).orThrow();
     if (part.getResult() != null) {
-      media.addAll(part.getResult().getOutput().getMedia());
+      collect(part.getResult());
+      // Gemini makes one generation of each part of a chunk, such as a thought and a text. The aggregator reads only the first.
+      for (Generation each : part.getResults().subList(1, part.getResults().size())) {
+        if (Integer.valueOf(0).equals(each.getOutput().getMetadata().get("candidateIndex"))) {
+          parts.tryEmitNext(new ChatResponse(List.of(each))).orThrow();
+          collect(each);
+        }
+      }
+    }
+    // Spring AI drops Ollama's finish reason if the last chunk lacks a token count.
+    if (Boolean.TRUE.equals(part.getMetadata().get("done")) && finish.getFinishReason() == null) {
+      finish = ChatGenerationMetadata.builder().finishReason("stop").build();
     }
     Usage counted = part.getMetadata().getUsage();
     if (counted.getPromptTokens() > 0 && counted.getCompletionTokens() > 0) {
@@ -44,17 +68,44 @@ final class AnswerParts {
     }
   }
 
+  private void collect(Generation chunk) {
+    AssistantMessage message = chunk.getOutput();
+    media.addAll(message.getMedia());
+    if (message.getClass() != AssistantMessage.class) {
+      subclassChunks.add(message);
+    }
+    if (message.getMetadata().get(THINKING) instanceof String delta) {
+      thinking.append(delta);
+    }
+    if (StringUtils.hasText(chunk.getMetadata().getFinishReason()) && !hasDefaultFinishReason(message)) {
+      finish = chunk.getMetadata();
+    }
+  }
+
+  /**
+   * Spring AI's Gemini model reports STOP for every chunk that has no finish reason. Only string identity distinguishes the two: the default
+   * holds the interned name of an enum constant, whereas a reason that the provider sent was parsed from JSON.
+   */
+  @SuppressWarnings("ReferenceEquality")
+  private static boolean hasDefaultFinishReason(AssistantMessage chunk) {
+    Object reason = chunk.getMetadata().get("finishReason");
+    return reason != null && reason.getClass().getName().equals("com.google.genai.types.FinishReason") && reason.toString() == "STOP";
+  }
+
   /** The answer, after its last part. */
   ChatResponse whole() {
     parts.tryEmitComplete().orThrow();
     ChatResponse answer = Objects.requireNonNull(joined.get());
-    Generation only = answer.getResults().getFirst();
-    AssistantMessage said = only.getOutput();
+    AssistantMessage said = answer.getResults().getFirst().getOutput();
+    Map<String, Object> properties = new LinkedHashMap<>(said.getMetadata());
+    if (!thinking.isEmpty()) {
+      properties.put(THINKING, thinking.toString());
+    }
     AssistantMessage withMedia =
-        AssistantMessage.builder().content(said.getText()).properties(said.getMetadata()).toolCalls(said.getToolCalls()).media(media).build();
+        AssistantMessage.builder().content(said.getText()).properties(properties).toolCalls(said.getToolCalls()).media(media).build();
     ChatResponseMetadata known = answer.getMetadata();
     return new ChatResponse(
-        List.of(new Generation(withMedia, only.getMetadata())),
+        List.of(new Generation(MessageSubclasses.join(withMedia, subclassChunks), finish)),
         ChatResponseMetadata.builder().id(known.getId()).model(known.getModel()).usage(usage == null ? known.getUsage() : usage).build());
   }
 }

@@ -54,7 +54,7 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
 
   /** A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that left one. */
   ChatClient.Builder builder(ChatClient.Builder plain) {
-    return ProviderModel.in(plain)
+    return ProviderModel.in(plain, models.timeout())
         .defaultAdvisors(new WorkflowBoundary(this), new ModelStep(models))
         .defaultAdvisors(advisors -> advisors.param(WorkflowBoundary.OWNED, true));
   }

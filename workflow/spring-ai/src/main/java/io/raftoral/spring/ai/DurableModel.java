@@ -14,7 +14,7 @@ final class DurableModel implements ChatModel {
   private final ModelCalls calls;
 
   DurableModel(ChatModel model, ModelCalls calls) {
-    this.model = ProviderModel.of(model);
+    this.model = ProviderModel.of(model, calls.timeout());
     this.calls = calls;
   }
 
@@ -26,6 +26,12 @@ final class DurableModel implements ChatModel {
     return RecordedResponses.restored(prompt, calls.media());
   }
 
+  /** Returns a prompt whose options name the model that is called, for pricing. */
+  private Prompt withModelName(Prompt prompt) {
+    boolean named = prompt.getOptions() != null && prompt.getOptions().getModel() != null;
+    return named ? prompt : new Prompt(prompt.getInstructions(), model.getOptions());
+  }
+
   private static boolean counts() {
     return Workflow.isEffect() && !ModelCalls.areCountedByCaller();
   }
@@ -33,9 +39,9 @@ final class DurableModel implements ChatModel {
   @Override
   public ChatResponse call(Prompt prompt) {
     if (ModelCalls.areRecorded()) {
-      return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.write(model.call(restored(prompt)))));
+      return RecordedResponses.read(calls.ask(ModelStep.news(prompt), () -> RecordedResponses.writeComplete(model.call(restored(prompt)), withModelName(prompt), false)));
     }
-    return counts() ? ModelStep.counted(calls, () -> model.call(restored(prompt))) : model.plain().call(prompt);
+    return counts() ? ModelStep.counted(calls, withModelName(prompt), () -> model.call(restored(prompt))) : model.plain().call(prompt);
   }
 
   @Override
@@ -45,9 +51,11 @@ final class DurableModel implements ChatModel {
           if (ModelCalls.areRecorded()) {
             return Flux.just(
                 RecordedResponses.read(
-                    calls.askAloud(ModelStep.news(prompt), said -> RecordedResponses.write(ModelStep.whole(model.stream(restored(prompt)), said)))));
+                    calls.askAloud(
+                        ModelStep.news(prompt),
+                        said -> RecordedResponses.writeComplete(ModelStep.whole(model.stream(restored(prompt)), said), withModelName(prompt), true))));
           }
-          return counts() ? ModelStep.countedStream(calls, model.stream(restored(prompt))) : model.plain().stream(prompt);
+          return counts() ? ModelStep.countedStream(calls, withModelName(prompt), model.stream(restored(prompt))) : model.plain().stream(prompt);
         });
   }
 

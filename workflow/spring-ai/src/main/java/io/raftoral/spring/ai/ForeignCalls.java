@@ -56,7 +56,7 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
         ChatResponse response = call.getResponse();
         if (!isCounted && response != null) {
           isCounted = true;
-          counts.accept(RecordedResponses.write(response));
+          counts.accept(RecordedResponses.write(response, call.getRequest()));
         }
       } finally {
         lock.unlock();

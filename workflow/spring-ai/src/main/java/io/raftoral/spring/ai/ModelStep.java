@@ -3,6 +3,7 @@ package io.raftoral.spring.ai;
 import io.raftoral.agents.ModelAnswer;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.agents.ModelInput;
+import io.raftoral.agents.UnusableAnswerException;
 import io.raftoral.workflow.Workflow;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,16 +53,17 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       }
       Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
       ChatClientResponse response = chain.nextCall(restored(request));
-      counts.accept(RecordedResponses.write(answered(response)));
+      counts.accept(RecordedResponses.write(answered(response), request.prompt()));
       return response;
     }
-    Set<String> offered = WorkflowTool.offered(request.prompt().getOptions());
+    Prompt prompt = request.prompt();
+    Set<String> offered = WorkflowTool.offered(prompt.getOptions());
     // A chain is used up by a call, and there may be several attempts.
     ModelCalls.StreamedCall call =
         request.context().get(ALOUD) instanceof StreamAdvisorChain streaming
-            ? said -> RecordedResponses.write(whole(responses(streaming.copy((StreamAdvisor) this).nextStream(restored(request))), said))
-            : said -> RecordedResponses.write(answered(chain.copy(this).nextCall(restored(request))));
-    ChatResponse response = RecordedResponses.read(calls.askAloud(news(request.prompt()), call));
+            ? said -> RecordedResponses.writeComplete(whole(responses(streaming.copy((StreamAdvisor) this).nextStream(restored(request))), said), prompt, true)
+            : said -> RecordedResponses.writeComplete(answered(chain.copy(this).nextCall(restored(request))), prompt, false);
+    ChatResponse response = RecordedResponses.read(calls.askAloud(news(prompt), call));
     for (Generation each : response.getResults()) {
       each.getOutput().getToolCalls().forEach(wanted -> WorkflowTool.check(wanted.name(), offered));
     }
@@ -98,28 +100,38 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       return chain.nextStream(request);
     }
     Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-    return counting(chain.nextStream(restored(request)), ChatClientResponse::chatResponse, counts);
+    return counting(chain.nextStream(restored(request)), ChatClientResponse::chatResponse, request.prompt(), counts);
   }
 
   /** Asks within a side effect of the workflow's own. */
-  static ChatResponse counted(ModelCalls calls, Supplier<ChatResponse> call) {
+  static ChatResponse counted(ModelCalls calls, Prompt prompt, Supplier<ChatResponse> call) {
     Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
     ChatResponse response = call.get();
-    counts.accept(RecordedResponses.write(response));
+    counts.accept(RecordedResponses.write(response, prompt));
     return response;
   }
 
   /** The same for an answer that comes bit by bit. */
-  static Flux<ChatResponse> countedStream(ModelCalls calls, Flux<ChatResponse> parts) {
-    return counting(parts, part -> part, calls.askIn(Workflow.effect()));
+  static Flux<ChatResponse> countedStream(ModelCalls calls, Prompt prompt, Flux<ChatResponse> parts) {
+    return counting(parts, part -> part, prompt, calls.askIn(Workflow.effect()));
   }
 
-  private static <T> Flux<T> counting(Flux<T> parts, Function<T, @Nullable ChatResponse> response, Consumer<ModelAnswer> counts) {
+  private static <T> Flux<T> counting(Flux<T> parts, Function<T, @Nullable ChatResponse> response, Prompt prompt, Consumer<ModelAnswer> counts) {
     return Flux.defer(
         () -> {
           AnswerParts all = new AnswerParts();
-          return parts.doOnNext(part -> all.add(response.apply(part))).doOnComplete(() -> counts.accept(RecordedResponses.write(all.whole())));
+          return parts.doOnNext(part -> all.add(response.apply(part))).doOnComplete(() -> countStreamed(RecordedResponses.write(all.whole(), prompt), counts));
         });
+  }
+
+  /** Fails a truncated stream, which counts against the budgets only if it reported its usage. */
+  private static void countStreamed(ModelAnswer answer, Consumer<ModelAnswer> counts) {
+    if (answer.tokens().equals(ModelAnswer.Tokens.NONE)) {
+      counts.accept(UnusableAnswerException.requireComplete(answer, true));
+    } else {
+      counts.accept(answer);
+      UnusableAnswerException.requireComplete(answer, true);
+    }
   }
 
   private static ChatResponse answered(ChatClientResponse response) {

@@ -4,6 +4,8 @@ import io.raftoral.agents.LibraryRetries;
 import io.raftoral.agents.ModelCalls;
 import io.raftoral.workflow.ConfigurationException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.ai.chat.client.ChatClient;
@@ -16,6 +18,8 @@ import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.core.retry.RetryPolicy;
 import org.springframework.core.retry.RetryTemplate;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.backoff.BackOffExecution;
 import reactor.core.publisher.Flux;
 
@@ -32,29 +36,31 @@ final class ProviderModel implements ChatModel {
 
   private final ChatModel plain;
   private final ChatModel once;
+  private final Duration timeout;
 
-  private ProviderModel(ChatModel plain) {
+  private ProviderModel(ChatModel plain, Duration timeout) {
     this.plain = plain;
-    once = RETRIES.off(ChatModel.class, plain);
+    this.timeout = timeout;
+    once = RETRIES.off(ChatModel.class, plain, timeout);
   }
 
-  static ProviderModel of(ChatModel model) {
+  static ProviderModel of(ChatModel model, Duration timeout) {
     return switch (model) {
-      case ProviderModel same -> same;
-      case DurableModel durable -> durable.provider();
-      default -> new ProviderModel(model);
+      case ProviderModel other -> new ProviderModel(other.plain, timeout);
+      case DurableModel durable -> of(durable.provider(), timeout);
+      default -> new ProviderModel(model, timeout);
     };
   }
 
   /** A copy of a builder whose clients ask their model in this way. Spring AI has no method to change a builder's model. */
-  static ChatClient.Builder in(ChatClient.Builder plain) {
+  static ChatClient.Builder in(ChatClient.Builder plain, Duration timeout) {
     ChatClient.Builder copy = plain.clone();
     try {
       Field request = DefaultChatClientBuilder.class.getDeclaredField("defaultRequest");
       Field model = DefaultChatClientRequestSpec.class.getDeclaredField("chatModel");
       request.setAccessible(true);
       model.setAccessible(true);
-      model.set(request.get(copy), of((ChatModel) model.get(request.get(copy))));
+      model.set(request.get(copy), of((ChatModel) model.get(request.get(copy)), timeout));
       return copy;
     } catch (ReflectiveOperationException | IllegalArgumentException changed) {
       throw new ConfigurationException(
@@ -73,13 +79,24 @@ final class ProviderModel implements ChatModel {
     return plain;
   }
 
-  private ChatModel present() {
-    return ModelCalls.areRepeatedByCaller() ? plain : once;
+  /** The options of OpenAI and Anthropic carry a request timeout, 60 seconds by default, which overrides that of their client. */
+  private Prompt withAttemptTimeout(Prompt prompt) {
+    ChatOptions options = prompt.getOptions() == null ? plain.getOptions() : prompt.getOptions();
+    if (options == null || !ClassUtils.hasMethod(options.getClass(), "getTimeout")) {
+      return prompt;
+    }
+    ChatOptions.Builder<?> builder = options.mutate();
+    Method setter = ClassUtils.getMethodIfAvailable(builder.getClass(), "timeout", Duration.class);
+    if (setter == null || !setter.trySetAccessible()) {
+      return prompt;
+    }
+    ReflectionUtils.invokeMethod(setter, builder, timeout);
+    return new Prompt(prompt.getInstructions(), builder.build());
   }
 
   @Override
   public ChatResponse call(Prompt prompt) {
-    return ModelCalls.countedByCaller(() -> present().call(prompt));
+    return ModelCalls.countedByCaller(() -> ModelCalls.areRepeatedByCaller() ? plain.call(prompt) : once.call(withAttemptTimeout(prompt)));
   }
 
   /** A stream's request begins with the subscription. */
@@ -89,7 +106,7 @@ final class ProviderModel implements ChatModel {
         subscriber ->
             ModelCalls.countedByCaller(
                 () -> {
-                  present().stream(prompt).subscribe(subscriber);
+                  (ModelCalls.areRepeatedByCaller() ? plain.stream(prompt) : once.stream(withAttemptTimeout(prompt))).subscribe(subscriber);
                   return subscriber;
                 }));
   }

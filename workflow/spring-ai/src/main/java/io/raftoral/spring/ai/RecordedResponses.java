@@ -3,6 +3,7 @@ package io.raftoral.spring.ai;
 import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.LibraryValues;
 import io.raftoral.agents.ModelAnswer;
+import io.raftoral.agents.UnusableAnswerException;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import org.springframework.ai.chat.prompt.Prompt;
 import org.springframework.ai.content.Media;
 import org.springframework.ai.content.MediaContent;
 import org.springframework.util.MimeType;
+import org.springframework.util.StringUtils;
 
 /**
  * Answers of Spring AI as the journal keeps them, and back: whoever reads one puts it into the next request, so what the provider wants to
@@ -42,6 +44,7 @@ final class RecordedResponses {
 
   private static final String MEDIA = "media";
   private static final String FILTERS = "contentFilters";
+  private static final String SUBCLASS = "raftoral.messageSubclass";
 
   private static final LibraryValues VALUES = new LibraryValues(RecordedResponses.class.getClassLoader());
 
@@ -49,22 +52,44 @@ final class RecordedResponses {
 
   // ---------------------------------------------------------------------------------------------- writing
 
-  static ModelAnswer write(ChatResponse response) {
+  /**
+   * Converts a response that is about to be recorded.
+   *
+   * @throws UnusableAnswerException if it is incomplete, or if recording it would lose data
+   */
+  static ModelAnswer writeComplete(ChatResponse response, Prompt prompt, boolean streamed) {
+    ModelAnswer answer = UnusableAnswerException.requireComplete(write(response, prompt), streamed);
+    for (Generation each : response.getResults()) {
+      String problem = MessageSubclasses.problem(each.getOutput());
+      if (problem != null) {
+        throw UnusableAnswerException.nonRetryable(
+            answer,
+            "contains a " + each.getOutput().getClass().getName() + " that cannot be recorded: " + problem + ". Hold this conversation inside a"
+                + " @SideEffect method, or use another model");
+      }
+    }
+    return answer;
+  }
+
+  /** Converts a response. If it does not name its model, as with Bedrock, the requested model is used. */
+  static ModelAnswer write(ChatResponse response, Prompt prompt) {
+    String requested = prompt.getOptions() == null ? null : prompt.getOptions().getModel();
     ChatResponseMetadata metadata = response.getMetadata();
     Map<String, @Nullable Object> more = new LinkedHashMap<>();
     metadata.entrySet().forEach(each -> more.put(each.getKey(), VALUES.write(each.getValue())));
     return new ModelAnswer(
-        metadata.getModel(),
+        StringUtils.hasText(metadata.getModel()) ? metadata.getModel() : Objects.requireNonNullElse(requested, ""),
         metadata.getId(),
         tokens(metadata.getUsage()),
         response.getResults().stream().map(RecordedResponses::message).toList(),
         more);
   }
 
-  /** Anthropic counts tokens that it has cached, or takes from its cache, apart from those of the prompt. */
+  /** Anthropic and Bedrock do not include cache reads and writes in the prompt tokens. */
   private static ModelAnswer.Tokens tokens(Usage usage) {
     Object counted = usage.getNativeUsage();
-    boolean apart = counted != null && counted.getClass().getName().startsWith("com.anthropic.");
+    String usageClass = counted == null ? "" : counted.getClass().getName();
+    boolean apart = usageClass.startsWith("com.anthropic.") || usageClass.startsWith("software.amazon.awssdk.");
     long cached = number(usage.getCacheReadInputTokens()) + number(usage.getCacheWriteInputTokens());
     return new ModelAnswer.Tokens(
         number(usage.getPromptTokens()) + (apart ? cached : 0),
@@ -94,6 +119,10 @@ final class RecordedResponses {
     }
     if (!said.getMedia().isEmpty()) {
       details.put(MEDIA, VALUES.write(said.getMedia().stream().map(RecordedResponses::media).toList()));
+    }
+    Map<String, Object> subclass = MessageSubclasses.write(said);
+    if (subclass != null) {
+      details.put(SUBCLASS, subclass);
     }
     return new ModelAnswer.Message(
         said.getText(),
@@ -177,7 +206,9 @@ final class RecordedResponses {
   }
 
   private static Generation generation(ModelAnswer.Message message) {
-    Map<String, Object> details = VALUES.readAll(message.details());
+    Map<String, @Nullable Object> recorded = new LinkedHashMap<>(message.details());
+    Object subclass = recorded.remove(SUBCLASS);
+    Map<String, Object> details = VALUES.readAll(recorded);
     List<Media> media = new ArrayList<>();
     if (details.remove(MEDIA) instanceof List<?> all) {
       all.forEach(each -> media.add(media((Map<?, ?>) each)));
@@ -196,7 +227,7 @@ final class RecordedResponses {
                     .toList())
             .media(media)
             .build();
-    return new Generation(said, known.metadata(details).build());
+    return new Generation(subclass instanceof Map<?, ?> state ? MessageSubclasses.read(said, state) : said, known.metadata(details).build());
   }
 
   /** The opposite of {@link #entry}. */

@@ -39,6 +39,7 @@ import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.messages.AssistantMessage;
 import org.springframework.ai.chat.messages.UserMessage;
+import org.springframework.ai.chat.metadata.ChatGenerationMetadata;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.model.Generation;
@@ -165,7 +166,7 @@ class LargeMediaTest {
       prompts.add(prompt);
       AssistantMessage said =
           AssistantMessage.builder().content("a cat").media(List.of(png(IMAGE))).properties(Map.of("signatures", List.of(SIGNATURE))).build();
-      return new ChatResponse(List.of(new Generation(said)));
+      return new ChatResponse(List.of(new Generation(said, ChatGenerationMetadata.builder().finishReason("STOP").build())));
     }
 
     @Override

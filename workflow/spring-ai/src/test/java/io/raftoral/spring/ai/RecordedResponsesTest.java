@@ -37,7 +37,7 @@ class RecordedResponsesTest {
   private static final Payloads JOURNAL = Payloads.ofRequests();
 
   static ChatResponse throughTheJournal(ChatResponse response) {
-    byte[] json = JOURNAL.encode("the test's answer", ModelAnswer.class, RecordedResponses.write(response));
+    byte[] json = JOURNAL.encode("the test's answer", ModelAnswer.class, RecordedResponses.write(response, new Prompt("")));
     return RecordedResponses.read(
         (ModelAnswer) Objects.requireNonNull(JOURNAL.decode("the test's answer", ModelAnswer.class, json)));
   }
@@ -46,7 +46,8 @@ class RecordedResponsesTest {
   void anAnswerThatCameBitByBitKnowsItsCachedTokens() {
     ChatResponse first = new ChatResponse(List.of(new Generation(new AssistantMessage("two"))));
     ChatResponse last = new ChatResponse(List.of(), ChatResponseMetadata.builder().usage(new DefaultUsage(150, 5, 155, null, 100L, null)).build());
-    assertThat(RecordedResponses.write(ModelStep.whole(Flux.just(first, last), said -> {})).tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
+    assertThat(RecordedResponses.write(ModelStep.whole(Flux.just(first, last), said -> {}), new Prompt("")).tokens())
+        .isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
   }
 
   @Test
