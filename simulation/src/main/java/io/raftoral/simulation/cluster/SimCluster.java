@@ -87,7 +87,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
         world, this, ConfState.ofVoters(bootstrap), leasesHold, configs.limits().maxWritesInFlight(), marks);
     this.recovery = new Recovery(this, world, checks);
     this.congestion = new Congestion(this, world, plan.allNodes());
-    this.obituaries = new Obituaries(this, world);
+    this.obituaries = new Obituaries(this, world, plan.allNodes());
     SimRandom random = world.random("cluster");
     SimRandom luck = world.random("processes");
     for (int id = 1; id < nodes.length; id++) {

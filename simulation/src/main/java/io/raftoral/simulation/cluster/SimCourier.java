@@ -4,13 +4,14 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.owners.Courier;
+import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
 /** What one process asks of others, over the same links as Raft's messages and with their faults. */
-final class SimCourier implements Courier {
+final class SimCourier implements Courier, PeerConnections {
   private final SimCluster cluster;
   private final SimNetwork network;
   private final World world;
@@ -53,6 +54,20 @@ final class SimCourier implements Courier {
                         },
                         failure -> {})));
     return answer;
+  }
+
+  @Override
+  public boolean isGone(long other) {
+    return cluster.obituaries().appearsGone(node, (int) other);
+  }
+
+  @Override
+  public int disconnectedPeers() {
+    int count = 0;
+    for (int other = 1; other <= cluster.nodes(); other++) {
+      count += isGone(other) ? 1 : 0;
+    }
+    return count;
   }
 
   /** Runs something in the process that has asked, if it still lives. */

@@ -61,10 +61,12 @@ final class SimGroup implements EngineMachine.Observer {
             .withTracer(event -> cluster.checks().core(node.id, id, event)),
         machine);
     if (machine instanceof EngineMachine engine) {
-      engine.engine().courier(new SimCourier(cluster, cluster.network(), world, node));
+      SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
+      engine.engine().courier(courier);
       WatchedGroup watched = new WatchedGroup(cluster, node.id, group, engine.engine());
       node.watched = watched;
       engine.bind(watched);
+      engine.engine().ownership().observe(courier);
     }
   }
 

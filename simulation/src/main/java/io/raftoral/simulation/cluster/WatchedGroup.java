@@ -173,6 +173,11 @@ final class WatchedGroup implements Group {
   }
 
   @Override
+  public void requestElectionGrace(long graceMs) {
+    group.requestElectionGrace(graceMs);
+  }
+
+  @Override
   public void fail(String what, Throwable cause) {
     group.fail(what, cause);
   }

@@ -35,13 +35,15 @@ final class OwnerScenarios {
   /** One of them, beginning at {@code atMs}. */
   static List<Fault> draw(SimRandom random, long atMs, int nodes, Knobs knobs) {
     OwnerScenarios scenes = new OwnerScenarios(random, atMs, nodes, knobs);
-    return switch (random.nextInt(7)) {
+    return switch (random.nextInt(9)) {
       case 0 -> scenes.backBesideItsHeirs();
       case 1 -> scenes.unknownToANewLeader();
       case 2 -> scenes.lateAnswer();
       case 3 -> scenes.leaderThatHeardNothing();
       case 4 -> scenes.givenAndEnded();
       case 5 -> scenes.lostAnswers();
+      case 6 -> scenes.gracePeriodRunsOut();
+      case 7 -> scenes.gracePeriodAcrossAnElection();
       default -> scenes.anything();
     };
   }
@@ -129,6 +131,22 @@ final class OwnerScenarios {
   /** Messages are lost, and what they asked for may have happened all the same. */
   private List<Fault> lostAnswers() {
     return List.of(new Fault.Links(atMs, tenths(10, 40), 0.1 + random.unit() * 0.3, random.pick(0.0, 0.3), 0, 0, 1));
+  }
+
+  /** A node with long-running effects is cut off until about the end of its grace period, or well beyond it. */
+  private List<Fault> gracePeriodRunsOut() {
+    return List.of(
+        new Fault.Transfer(atMs, leader),
+        new Fault.Partition(atMs + tenths(10, 20), tenths(28, 55), random.pick(Cut.ISOLATE, Cut.ISOLATE, Cut.MUTE), random.pick(away, leader), 0));
+  }
+
+  /** Leadership moves while such a node is cut off: the new leader knows of its grace period only from the log. */
+  private List<Fault> gracePeriodAcrossAnElection() {
+    long cutMs = atMs + tenths(10, 20);
+    return List.of(
+        new Fault.Transfer(atMs, leader),
+        new Fault.Partition(cutMs, tenths(20, 45), Cut.ISOLATE, away, 0),
+        new Fault.Transfer(cutMs + tenths(1, 8), heir));
   }
 
   /** Any process is gone, stands still or is cut off. */

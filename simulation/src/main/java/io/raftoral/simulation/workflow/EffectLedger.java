@@ -78,6 +78,9 @@ final class EffectLedger {
   private final JournalChecks journals;
   private final boolean leasesHold;
   private final Set<Call> running = new LinkedHashSet<>();
+  /** When calls returned or were interrupted. */
+  private final Map<Call, Long> endedNanos = new HashMap<>();
+
   private final Set<String> atMostOnce = new HashSet<>();
   private final Map<String, Seen> byWorkflow = new HashMap<>();
   /** Effects that the world will not let happen any more. */
@@ -231,7 +234,7 @@ final class EffectLedger {
     return call;
   }
 
-  /** Whether another branch of its run has had its token on this node: effects that overlap have one. */
+  /** Whether it overlaps with an effect of another branch of its run that has the same token: overlapping effects share one. */
   private boolean sharesToken(Call call) {
     return seen(call.context().workflowId()).calls().stream()
         .anyMatch(
@@ -239,7 +242,19 @@ final class EffectLedger {
                 other.run() == call.run()
                     && other.node() == call.node()
                     && other.context().fencingToken() == call.context().fencingToken()
-                    && !other.place().branch().equals(call.place().branch()));
+                    && !other.place().branch().equals(call.place().branch())
+                    && overlaps(other, call));
+  }
+
+  /** Whether {@code earlier} may still have been in flight when {@code call} got its token. */
+  private boolean overlaps(Call earlier, Call call) {
+    Long ended = endedNanos.get(earlier);
+    if (ended == null) {
+      return running.contains(earlier);
+    }
+    // A pause may fall between the end of a body and the engine's note of it.
+    long tokenNanos = call.beganNanos() - TOKEN_NANOS;
+    return ended >= tokenNanos || cluster.pausedSince(call.node(), tokenNanos);
   }
 
   /**
@@ -326,6 +341,7 @@ final class EffectLedger {
   /** An effect's execution is over. */
   void end(Call call) {
     running.remove(call);
+    endedNanos.put(call, world.nowNanos());
     service.ends(call);
   }
 
@@ -383,6 +399,7 @@ final class EffectLedger {
   /** An effect's execution was interrupted, as it took too long. */
   void timedOut(Call call) {
     running.remove(call);
+    endedNanos.put(call, world.nowNanos());
     service.hangsUp(call, world.nowNanos());
   }
 

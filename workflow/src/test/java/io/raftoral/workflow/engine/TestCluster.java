@@ -17,6 +17,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -70,6 +71,9 @@ final class TestCluster {
   /** Between these nodes nothing arrives, whichever way: {@code from * 10 + to}. */
   final Set<Integer> cut = new TreeSet<>();
 
+  /** The first node's connections to the second one are refused: {@code from * 10 + to}. */
+  final Set<Integer> refusing = new TreeSet<>();
+
   /** One node of it. */
   final class TestNode {
     final int id;
@@ -120,7 +124,20 @@ final class TestCluster {
       engine = opened;
       delivered = opened.applied().index();
       opened.bind(group);
+      opened.ownership().observe(new Connections());
       opened.reportDivergences(report -> later(() -> tellLeader(report)));
+    }
+
+    private final class Connections implements PeerConnections {
+      @Override
+      public boolean isGone(long other) {
+        return refusing.contains(10 * id + (int) other);
+      }
+
+      @Override
+      public int disconnectedPeers() {
+        return (int) nodes.keySet().stream().filter(this::isGone).count();
+      }
     }
 
     private final class Recorder implements NodeListener {

@@ -36,6 +36,7 @@ final class TestGroup implements Group {
   private long transferredTo;
   private int proposals;
   private int refusedForTerm;
+  private long electionGraceMs;
 
   TestGroup(TestCluster cluster, int node) {
     this.cluster = cluster;
@@ -86,6 +87,15 @@ final class TestGroup implements Group {
 
   long transferredTo() {
     return transferredTo;
+  }
+
+  long electionGraceMs() {
+    return electionGraceMs;
+  }
+
+  @Override
+  public void requestElectionGrace(long graceMs) {
+    electionGraceMs = graceMs;
   }
 
   @Override

@@ -31,8 +31,14 @@ public final class ClientCodec {
    * A request as it travels.
    *
    * @param forwarded whether a node sent it on: it is not forwarded again
+   * @param relayed whether a node sent it to the leader because it cannot reach the workflow's owner
    */
-  public record Call(Request request, boolean forwarded) {}
+  public record Call(Request request, boolean forwarded, boolean relayed) {
+    /** A request that is not relayed. */
+    public Call(Request request, boolean forwarded) {
+      this(request, forwarded, false);
+    }
+  }
 
   /**
    * An answer as it travels.
@@ -43,7 +49,7 @@ public final class ClientCodec {
 
   /** Bytes of a request. */
   public static byte[] encode(Call call) {
-    ClientProto.Request.Builder out = ClientProto.Request.newBuilder().setForwarded(call.forwarded());
+    ClientProto.Request.Builder out = ClientProto.Request.newBuilder().setForwarded(call.forwarded()).setRelayed(call.relayed());
     out.setStrict(call.request() instanceof Request.Strict);
     switch (call.request().plain()) {
       case Request.Strict twice -> throw new IllegalArgumentException("a request that is strict twice: " + twice);
@@ -168,7 +174,9 @@ public final class ClientCodec {
                   .setClosing(ask.closing())
                   .setBusy(ask.busy())
                   .setUrgent(ask.urgent())
-                  .setAppliedIndex(ask.appliedIndex()));
+                  .setAppliedIndex(ask.appliedIndex())
+                  .setLongRunning(wrap(ask.longRunning().toByteArray()))
+                  .addAllGone(ask.gone()));
       case Request.Bundle bundle ->
           out.setBundle(
               ClientProto.Bundle.newBuilder()
@@ -315,7 +323,8 @@ public final class ClientCodec {
           case ASK_PERMIT -> {
             ClientProto.AskPermit ask = in.getAskPermit();
             yield new Request.AskPermit(
-                Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getBusy(), ask.getUrgent(), ask.getAppliedIndex());
+                Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getBusy(), ask.getUrgent(), ask.getAppliedIndex(),
+                BitSet.valueOf(ask.getLongRunning().toByteArray()), ask.getGoneList());
           }
           case BUNDLE ->
               new Request.Bundle(
@@ -326,7 +335,7 @@ public final class ClientCodec {
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException("it asks for what only newer releases have: upgrade this node, or ask another one");
         };
-    return new Call(in.getStrict() ? new Request.Strict(request) : request, in.getForwarded());
+    return new Call(in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
   }
 
   /** Bytes of an answer. */
@@ -372,6 +381,7 @@ public final class ClientCodec {
                 .setVersion(permit.version())
                 .setGive(permit.give())
                 .setOthersBusy(permit.othersBusy())
+                .setGrace(wrap(permit.grace().toByteArray()))
                 .setOf(wrap(permit.of().toByteArray()));
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
@@ -417,7 +427,8 @@ public final class ClientCodec {
                   nonNegative("give", in.getPermit().getGive()),
                   in.getPermit().hasTo() ? Holder.decode(in.getPermit().getTo()) : null,
                   BitSet.valueOf(in.getPermit().getOf().toByteArray()),
-                  in.getPermit().getOthersBusy());
+                  in.getPermit().getOthersBusy(),
+                  BitSet.valueOf(in.getPermit().getGrace().toByteArray()));
           case TAKEN -> new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException("it answers with what only newer releases know: upgrade this program");

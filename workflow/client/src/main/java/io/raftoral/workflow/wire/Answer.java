@@ -250,8 +250,9 @@ public sealed interface Answer {
    * @param to null if it is to give none
    * @param of which ones it may give: of a type that {@code to} can run. If that is empty, any of workflow ids
    * @param othersBusy whether another process that closes still needs a quorum
+   * @param grace the slots in which its running effects may outlast the lease by the grace period; not to be changed
    */
-  record Permit(long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy) implements Answer {}
+  record Permit(long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy, BitSet grace) implements Answer {}
 
   /**
    * Answers {@link Request.Bundle}.

@@ -7,6 +7,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -167,8 +168,17 @@ public sealed interface Request {
    * @param busy whether it closes, and still needs the others for the outcomes of its effects
    * @param urgent whether it has to know at once: otherwise the answer waits for those of others, to share a round of heartbeats
    * @param appliedIndex how far it has applied the log
+   * @param longRunning its slots with long-running effects; not to be changed
+   * @param gone the nodes whose processes appear to it to have ended
    */
-  record AskPermit(Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex) implements OfOwner {}
+  record AskPermit(
+      Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex, BitSet longRunning, List<Long> gone)
+      implements OfOwner {
+    /** A request as release 0.3.0 sends it. */
+    public AskPermit(Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex) {
+      this(holder, leaving, closing, busy, urgent, appliedIndex, new BitSet(), List.of());
+    }
+  }
 
   /**
    * Commands of its workflows.

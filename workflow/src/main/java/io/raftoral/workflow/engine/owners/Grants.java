@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.CommandCodec;
 import io.raftoral.workflow.engine.state.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,7 @@ import org.slf4j.Logger;
  *   <li><b>Patience</b>: a new leader does not know what its predecessor has answered, and counts everybody's silence from the last
  *       moment at which one of its voters followed a leader, or was one.
  *   <li><b>Hold</b>: from deciding to take a process's slots until that is applied, the process gets no answer.
+ *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are taken only after the grace period, or when the process is gone.
  * </ul>
  *
  * <p>Workflows stand still on a process that is behind with the log. So it gets none before it has {@linkplain ApplyLag caught up}, and
@@ -52,12 +55,16 @@ final class Grants {
   private static final long NO_TERM = 0;
   private static final long NOT_APPENDED = Long.MAX_VALUE;
 
+  /** How many members, including the leader, must take a process for gone. One alone may just be behind a firewall rule. */
+  static final int WITNESSES = 2;
+
   private final EngineRuntime runtime;
   private final PermitTimes times;
   private final Group group;
   private final Holder self;
   private final LongSupplier clockMs;
   private final Ownership.Policy policy;
+  private final LongPredicate appearsGone;
 
   // Guarded by this.
   private OwnerTable owners;
@@ -77,6 +84,11 @@ final class Grants {
   /** Whose slots are being taken, and where in the log that stands; {@link #NOT_APPENDED} if it is not known yet. */
   private final Map<Holder, Long> taking = new HashMap<>();
 
+  private GraceMarks marks;
+
+  /** Since when owners have appeared gone to enough witnesses, without interruption. */
+  private final Map<Holder, Long> goneSinceNanos = new HashMap<>();
+
   private long appliedIndex;
 
   /** Whether it is looked from time to time. */
@@ -86,7 +98,7 @@ final class Grants {
   private boolean founding;
 
   /** What has to be confirmed before it is answered. */
-  private record Question(Holder holder, CompletableFuture<Answer> answer) {}
+  private record Question(Holder holder, BitSet longRunning, CompletableFuture<Answer> answer) {}
 
   /** The version of the table to which types were to be added last; 0 if that was refused. */
   private long addedFrom;
@@ -107,7 +119,14 @@ final class Grants {
   }
 
   Grants(
-      EngineRuntime runtime, PermitTimes times, Group group, Holder self, OwnerTable owners, LongSupplier clockMs, Ownership.Policy policy) {
+      EngineRuntime runtime,
+      PermitTimes times,
+      Group group,
+      Holder self,
+      OwnerTable owners,
+      LongSupplier clockMs,
+      Ownership.Policy policy,
+      LongPredicate appearsGone) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
@@ -115,6 +134,8 @@ final class Grants {
     this.owners = owners;
     this.clockMs = clockMs;
     this.policy = policy;
+    this.appearsGone = appearsGone;
+    marks = new GraceMarks(times);
   }
 
   // ------------------------------------------------------------------------------------------ the apply thread
@@ -140,6 +161,9 @@ final class Grants {
       founding = false;
       addedFrom = 0;
       quietSinceNanos = electedNanos;
+      goneSinceNanos.clear();
+      marks = new GraceMarks(times);
+      marks.inherit(owners.marked(), quietSinceNanos);
       ledNanos = runtime.nanoTime();
       looking = false;
     }
@@ -171,6 +195,7 @@ final class Grants {
   /** Everything up to {@code index} is applied. */
   synchronized void appliedUpTo(long index) {
     appliedIndex = index;
+    marks.appliedUpTo(index);
     if (!taking.isEmpty()) {
       taking.values().removeIf(at -> at <= index);
     }
@@ -181,6 +206,7 @@ final class Grants {
   CompletableFuture<Answer> ask(Request.AskPermit question) {
     Holder holder = question.holder();
     long asked;
+    BitSet longRunning;
     synchronized (this) {
       if (term == NO_TERM) {
         return CompletableFuture.completedFuture(refused("this node does not lead"));
@@ -203,9 +229,12 @@ final class Grants {
       }
       heard.put(holder, new Heard(nowNanos, question, lag, before == null ? 0 : before.answers, before != null && before.askedForType));
       asked = term;
+      longRunning = owners.slots(holder);
+      longRunning.and(question.longRunning());
+      updateMarks(longRunning, nowNanos);
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
-    Question asking = new Question(holder, answer);
+    Question asking = new Question(holder, longRunning, answer);
     if (question.urgent()) {
       confirm(List.of(asking), asked);
       return answer;
@@ -219,6 +248,24 @@ final class Grants {
       runtime.schedule(times.gatherMs(), () -> confirm(takeGathered(), asked));
     }
     return answer;
+  }
+
+  /** Release 0.3.0 ignores marks, so none are set until no member can run it. */
+  private void updateMarks(BitSet longRunning, long nowNanos) {
+    if (policy.format() < Format.FOURTH) {
+      return;
+    }
+    marks.reported(longRunning, nowNanos);
+    BitSet changed = marks.beginProposal(owners.marked(), nowNanos);
+    if (changed != null) {
+      propose(
+          Command.AssignSlots.marking(clockMs.getAsLong(), changed),
+          index -> {
+            marks.appended(index);
+            marks.appliedUpTo(appliedIndex);
+          },
+          marks::refused);
+    }
   }
 
   private boolean hasHeir(Holder holder) {
@@ -238,7 +285,7 @@ final class Grants {
         new Group.ReadListener() {
           @Override
           public void confirmed(long index) {
-            questions.forEach(each -> each.answer.complete(granted(each.holder, inTerm)));
+            questions.forEach(each -> each.answer.complete(granted(each.holder, each.longRunning, inTerm)));
           }
 
           @Override
@@ -252,7 +299,7 @@ final class Grants {
     return new Answer.Refused(Refusal.NO_LEADER, why);
   }
 
-  private synchronized Answer granted(Holder holder, long asked) {
+  private synchronized Answer granted(Holder holder, BitSet longRunning, long asked) {
     Heard known = heard.get(holder);
     if (term != asked || known == null || taking.containsKey(holder)) {
       return refused("the workflows of " + holder + " go to others");
@@ -261,9 +308,10 @@ final class Grants {
     Placement.Gift gift = owners.inForce() ? gift(holder, known) : null;
     heard.put(holder, known.answered(gift != null && !gift.of().isEmpty()));
     boolean othersBusy = known.question.closing() && present(Request.AskPermit::busy).stream().anyMatch(other -> !other.equals(holder));
+    BitSet grace = marks.grantable(longRunning, owners.marked());
     return gift == null
-        ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy)
-        : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of(), othersBusy);
+        ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace)
+        : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of(), othersBusy, grace);
   }
 
   /** By turns, if there are both: effects of a type may run for hours in all of its slots. */
@@ -298,6 +346,7 @@ final class Grants {
         return;
       }
       if (owners.inForce()) {
+        watchForGoneOwners();
         owners.holders().forEach(this::takeIfSilent);
         addTypes();
       } else {
@@ -355,6 +404,11 @@ final class Grants {
       // Nobody can run a type, it seems: whoever can may not have asked this leader yet.
       parts.removeIf(part -> part.to().equals(Holder.NOBODY));
     }
+    if (!nobody && mayRelyOnGrace(holder)) {
+      BitSet marked = owners.marked();
+      parts.forEach(part -> part.slots().andNot(marked));
+      parts.removeIf(part -> part.slots().isEmpty());
+    }
     if (!parts.isEmpty()) {
       LOG.info("{}: its workflows go to {}", nobody ? "Nobody acted" : holder + " is silent", parts.stream().map(Part::to).toList());
       taking.put(holder, NOT_APPENDED);
@@ -370,6 +424,39 @@ final class Grants {
           },
           () -> taking.remove(holder));
     }
+  }
+
+  private boolean mayRelyOnGrace(Holder holder) {
+    return silentNanos(holder) < times.graceSilenceMs() * NANOS_PER_MS && !isGone(holder);
+  }
+
+  private void watchForGoneOwners() {
+    long now = runtime.nanoTime();
+    long recentNanos = now - times.presentMs() * NANOS_PER_MS;
+    List<Holder> witnessed = owners.holders().stream().filter(holder -> isWitnessedGone(holder, recentNanos)).toList();
+    goneSinceNanos.keySet().retainAll(witnessed);
+    witnessed.forEach(holder -> goneSinceNanos.putIfAbsent(holder, now));
+  }
+
+  /** Whether the process has appeared gone for so long that it has given up its grace period if it is alive. */
+  private boolean isGone(Holder holder) {
+    Long since = goneSinceNanos.get(holder);
+    return since != null && isWitnessedGone(holder, since + PermitTimes.GONE_MS * NANOS_PER_MS);
+  }
+
+  /** Whether the process appears gone to this node now, and to enough others in a request received since {@code sinceNanos}. */
+  private boolean isWitnessedGone(Holder holder, long sinceNanos) {
+    if (!appearsGone.test(holder.node())) {
+      return false;
+    }
+    long others =
+        heard.values().stream()
+            .filter(last -> last.nanos - sinceNanos >= 0 && last.question.gone().contains(holder.node()))
+            .map(last -> last.question.holder().node())
+            .filter(node -> node != self.node())
+            .distinct()
+            .count();
+    return 1 + others >= WITNESSES;
   }
 
   private long silentNanos(Holder holder) {
@@ -395,7 +482,8 @@ final class Grants {
     List<Holder> forgotten = new ArrayList<>();
     heard.forEach(
         (holder, last) -> {
-          if (now - last.nanos > 2 * times.silenceMs() * NANOS_PER_MS) {
+          // No earlier: the silence of a forgotten process counts from the election.
+          if (now - last.nanos > Math.max(2 * times.silenceMs(), times.graceSilenceMs()) * NANOS_PER_MS) {
             forgotten.add(holder);
           } else if (last.answers > 0
               && which.test(last.question)
@@ -412,9 +500,13 @@ final class Grants {
 
   /** Changes the table, in this term or not at all. Both listeners are called with the lock, while the term lasts. */
   private void propose(List<Part> parts, List<TypeVersion> types, LongConsumer appended, Runnable refused) {
+    propose(new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types), appended, refused);
+  }
+
+  private void propose(Command.AssignSlots change, LongConsumer appended, Runnable refused) {
     long inTerm = term;
     group.propose(
-        List.of(CommandCodec.encode(new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types))),
+        List.of(CommandCodec.encode(change)),
         inTerm,
         new ProposalListener() {
           @Override

@@ -39,6 +39,15 @@ public final class Ownership {
   private final ApplyWatch applyWatch;
   private final boolean wanted;
   private final Policy policy;
+  private final PermitTimes times;
+
+  private volatile PeerConnections connections = PeerConnections.UNKNOWN;
+
+  /** The slots with long-running effects, as last reported. */
+  private volatile BitSet longRunning = new BitSet();
+
+  /** Whether followers were asked to tolerate a pause of this node. Written by the thread that reports long-running effects. */
+  private volatile boolean electionGrace;
 
   private volatile OwnerTable owners;
 
@@ -60,6 +69,9 @@ public final class Ownership {
   public interface Policy {
     /** Whether every member wants each node to act, and knows how. */
     boolean everyNode();
+
+    /** The cluster's format. */
+    int format();
 
     /** Whether a node is a member. */
     boolean isMember(long node);
@@ -101,14 +113,16 @@ public final class Ownership {
     this.courier = courier;
     this.wanted = wanted;
     this.policy = policy;
+    this.times = times;
     this.owners = owners;
     appliedIndex = applied.index();
     relay = new CommandRelay(runtime, times, group, courier, self, applied.term(), () -> this.owners.inForce());
     permit =
         new Permit(
-            runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode());
+            runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode(),
+            () -> connections.disconnectedPeers());
     intake = new Intake(group, holder -> this.owners.holders().contains(holder));
-    grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy);
+    grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy, node -> connections.isGone(node));
     applyWatch = new ApplyWatch(runtime.steady(), times, group);
     this.group = group;
     waiveLease(owners);
@@ -185,8 +199,33 @@ public final class Ownership {
     return permit;
   }
 
+  /** From now on, closed connections end grace periods early. Call this before the process receives messages. */
+  public void observe(PeerConnections observed) {
+    connections = observed;
+  }
+
+  /** After how long an effect counts as long-running. */
+  public long longRunningMs() {
+    return times.longRunningMs();
+  }
+
+  /**
+   * Reports the slots in which this process has long-running effects. An owner requests a grace period for them with its next renewal.
+   * Without owners, the effects end with this node's leadership, so its followers are asked to tolerate a pause instead. Called by one
+   * thread at a time.
+   */
+  public void longRunning(BitSet slots) {
+    longRunning = slots;
+    boolean needed = !slots.isEmpty() && !owners.inForce();
+    if (needed != electionGrace) {
+      electionGrace = needed;
+      group.requestElectionGrace(needed ? times.toleratedPauseMs() : 0);
+    }
+  }
+
   private CompletableFuture<Answer> askLeader(boolean leaving, boolean closing, boolean busy, boolean urgent) {
-    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex);
+    List<Long> gone = owners.holders().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
+    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
     long present = leader;
     if (present == self.node()) {
       return grants.ask(question);

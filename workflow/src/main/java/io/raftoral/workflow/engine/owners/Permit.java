@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Rule <b>Permit</b>: it counts from the moment before it was asked for, on both of the machine's clocks: the monotonic one stands
  * still while a machine is suspended, the other one may be set back. And it counts only once this process has applied the version of
  * the table of owners that the leader has named: it may say that others have got the workflows. See {@code docs/spec}.
+ *
+ * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which counts in the same way. It lets running effects
+ * continue, but lets none start. Rule <b>Isolated</b>: a process that has lost its connections to {@link Grants#WITNESSES} members gives
+ * up its grace period, because they may take it for dead.
  *
  * <p>Any thread.
  */
@@ -37,6 +42,22 @@ public final class Permit {
   private final Giver giver;
 
   private final BooleanSupplier needed;
+
+  private final IntSupplier disconnectedPeers;
+
+  /** When this process was last seen to be isolated; null if it never was. */
+  private volatile @Nullable Long isolatedNanos;
+
+  /**
+   * A grace period.
+   *
+   * @param slots in which running effects may continue; not to be changed
+   * @param untilNanos on the monotonic clock; {@link #NONE} if it has expired on the wall clock
+   */
+  public record Grace(BitSet slots, long untilNanos) {
+    /** No slot has a grace period. */
+    public static final Grace EMPTY = new Grace(new BitSet(), NONE);
+  }
 
   /** The way to the leader, whoever that is. */
   interface Leader {
@@ -87,13 +108,15 @@ public final class Permit {
    *
    * @param askedNanos when it was asked
    * @param version of the table that this process has to have applied
+   * @param grace the slots with a grace period
    */
-  private record Granted(long askedNanos, long askedMs, long version) {}
+  private record Granted(long askedNanos, long askedMs, long version, BitSet grace) {}
 
   /**
    * No permit yet, and nobody is asked.
    *
    * @param needed whether this process may have use for one
+   * @param disconnectedPeers see {@link PeerConnections#disconnectedPeers}
    */
   public Permit(
       EngineRuntime runtime,
@@ -101,13 +124,15 @@ public final class Permit {
       LongSupplier appliedVersion,
       Leader leader,
       Giver giver,
-      BooleanSupplier needed) {
+      BooleanSupplier needed,
+      IntSupplier disconnectedPeers) {
     this.runtime = runtime;
     this.times = times;
     this.appliedVersion = appliedVersion;
     this.leader = leader;
     this.giver = giver;
     this.needed = needed;
+    this.disconnectedPeers = disconnectedPeers;
   }
 
   /** Begins to ask, if it is needed and does not already. */
@@ -156,7 +181,7 @@ public final class Permit {
     Futures.whenDone(
         leader.ask(closes || !reasonsToLeave.isEmpty(), closes, busy, urgent || closes),
         answer -> {
-          boolean counts = answer instanceof Answer.Permit permit && granted(new Granted(askedNanos, askedMs, permit.version()));
+          boolean counts = answer instanceof Answer.Permit permit && granted(new Granted(askedNanos, askedMs, permit.version(), permit.grace()));
           told.accept(counts);
           if (closes && answer instanceof Answer.Permit permit) {
             othersBusy = permit.othersBusy();
@@ -200,6 +225,23 @@ public final class Permit {
     return now == null || runtime.nowMs() >= now.askedMs + times.permitMs()
         ? NONE
         : now.askedNanos + times.permitMs() * NANOS_PER_MS;
+  }
+
+  /** Returns the current grace period, which may have expired. While effects run, call this often enough to notice isolation. */
+  public Grace grace() {
+    Granted now = newestThatCounts();
+    if (isIsolated()) {
+      isolatedNanos = runtime.nanoTime();
+    }
+    Long isolated = isolatedNanos;
+    if (now == null || isolated != null && isolated - now.askedNanos >= 0) {
+      return Grace.EMPTY;
+    }
+    return new Grace(now.grace, runtime.nowMs() >= now.askedMs + times.graceMs() ? NONE : now.askedNanos + times.graceMs() * NANOS_PER_MS);
+  }
+
+  private boolean isIsolated() {
+    return disconnectedPeers.getAsInt() >= Grants.WITNESSES;
   }
 
   /**

@@ -15,6 +15,15 @@ public record PermitTimes(long electionMs) {
   /** How long it may take to interrupt side effects. */
   private static final long INTERRUPT_MS = 50;
 
+  /** The longest pause that long-running effects survive, in election timeouts. */
+  private static final int TOLERATED_PAUSE_TIMEOUTS = 2;
+
+  /**
+   * For how long a process must appear gone before the leader ends its grace period. If it is alive, it notices its lost connections and
+   * interrupts its effects in this time.
+   */
+  static final long GONE_MS = 250;
+
   private static final long MS_PER_SECOND = 1_000;
 
   /** How often a process asks for its permit. */
@@ -53,6 +62,26 @@ public record PermitTimes(long electionMs) {
   /** After which silence its workflows are handed to others. */
   long silenceMs() {
     return permitMs() + permitMs() / DRIFT + INTERRUPT_MS;
+  }
+
+  /** An effect is long-running after this time. */
+  long longRunningMs() {
+    return askMs();
+  }
+
+  /** The longest pause that long-running effects survive. */
+  long toleratedPauseMs() {
+    return TOLERATED_PAUSE_TIMEOUTS * electionMs;
+  }
+
+  /** For how long after a renewal request long-running effects may continue: the pause, and time for a renewal before and after it. */
+  long graceMs() {
+    return toleratedPauseMs() + electionMs;
+  }
+
+  /** After which silence the slots with such effects are reassigned. */
+  long graceSilenceMs() {
+    return graceMs() + graceMs() / DRIFT + INTERRUPT_MS;
   }
 
   /** A process gets its first workflows when it applies within this time what the leader has applied. */

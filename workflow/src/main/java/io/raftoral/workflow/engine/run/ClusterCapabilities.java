@@ -115,6 +115,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** The group's format. */
+  @Override
   public int format() {
     return format;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.run;
 
+import io.raftoral.workflow.engine.owners.Permit;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Look again.</b> A process that stood still finds its lease over, though mostly nobody has taken over meanwhile. So before
  * effects are interrupted the others are asked ({@link Mandate#ask}). A node that was not paused asks so early that its effects
  * are interrupted before the lease ends; after a pause they may run beside another node's while it asks.
+ *
+ * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the {@linkplain Mandate#grace mandate} grants a
+ * grace period, a lapsed lease only keeps new effects from starting; running ones are interrupted when the grace period ends.
  *
  * <p>Locks: may be called with a run's lock held; calls out to runs without its own.
  */
@@ -94,8 +98,30 @@ final class EffectGuard {
 
   private EngineRuntime.@Nullable Cancellable timer;
 
-  /** Asked since the lease was last seen to be long enough. */
-  private @Nullable Question question;
+  private final Expiry leaseExpiry = new Expiry();
+  private final Expiry graceExpiry = new Expiry();
+
+  /** When the slots with long-running effects were last reported. */
+  private long reportedNanos;
+
+  /** Watches one deadline, the lease's or the grace period's, for the effects that depend on it. */
+  private static final class Expiry {
+    /** Asked since the deadline was last seen to be far enough away. */
+    private @Nullable Question question;
+
+    /** Adds a question to {@code toAsk} if the deadline is near, and the {@code effects} to {@code lost} if it has passed for good. */
+    void check(long leftNanos, List<Branch> effects, List<Question> toAsk, List<Branch> lost) {
+      if (leftNanos > ASK_NANOS || effects.isEmpty()) {
+        question = null;
+      } else if (question == null || question.confirmed) {
+        question = new Question(leftNanos > 0);
+        toAsk.add(question);
+      } else if (leftNanos <= 0 && isUnanswered(question)) {
+        question = null;
+        lost.addAll(effects);
+      }
+    }
+  }
 
   /** Whether this node may still act. */
   private static final class Question {
@@ -127,6 +153,7 @@ final class EffectGuard {
     this.mandate = mandate;
     marginNanos = marginMs * NANOS_PER_MS;
     partFromNanos = runtime.nanoTime();
+    reportedNanos = partFromNanos;
   }
 
   /**
@@ -372,7 +399,10 @@ final class EffectGuard {
 
   /** Of the term in which this node is active: it may lead another one by now, after another node has led. */
   private long leaseLeftNanos() {
-    long until = mandate.untilNanos(actingTerm);
+    return leftNanos(mandate.untilNanos(actingTerm));
+  }
+
+  private long leftNanos(long until) {
     // Instants of a monotonic clock are compared by their difference; the value for "no lease" is not an instant.
     return until == Long.MIN_VALUE ? -1 : until - runtime.nanoTime() - marginNanos;
   }
@@ -387,7 +417,8 @@ final class EffectGuard {
   private void check() {
     List<Branch> lost = new ArrayList<>();
     List<Branch> ready = new ArrayList<>();
-    Question asked = null;
+    List<Question> toAsk = new ArrayList<>();
+    BitSet longRunning;
     long term;
     try (ShortLock _ = lock.hold()) {
       timer = null;
@@ -397,22 +428,41 @@ final class EffectGuard {
         ready.addAll(waiting);
         waiting.clear();
       }
-      if (leftNanos > ASK_NANOS || running.isEmpty()) {
-        question = null;
-      } else if (question == null || question.confirmed) {
-        question = new Question(leftNanos > 0);
-        asked = question;
-      } else if (leftNanos <= 0 && isUnanswered(question)) {
-        question = null;
-        lost.addAll(running.keySet());
+      Permit.Grace grace = mandate.grace();
+      List<Branch> withGrace = new ArrayList<>();
+      List<Branch> withoutGrace = new ArrayList<>();
+      if (leftNanos <= ASK_NANOS) {
+        running.keySet().forEach(who -> (grace.slots().get(slot(who)) ? withGrace : withoutGrace).add(who));
       }
+      leaseExpiry.check(leftNanos, withoutGrace, toAsk, lost);
+      graceExpiry.check(leftNanos(grace.untilNanos()), withGrace, toAsk, lost);
+      longRunning = longRunningSlotsIfDue();
       watch();
     }
-    if (asked != null) {
-      mandate.ask(term, asked::answered);
+    if (longRunning != null) {
+      mandate.longRunning(longRunning);
     }
+    toAsk.forEach(question -> mandate.ask(term, question::answered));
     lost.forEach(branch -> branch.effects().mandateLost());
     ready.forEach(branch -> branch.wakeUp());
+  }
+
+  /** Returns null if they were reported a moment ago. The last check, after all effects have ended, always reports. */
+  private @Nullable BitSet longRunningSlotsIfDue() {
+    long nowNanos = runtime.nanoTime();
+    if (!running.isEmpty() && nowNanos - reportedNanos < MAX_RECHECK_MS * NANOS_PER_MS) {
+      return null;
+    }
+    reportedNanos = nowNanos;
+    long thresholdNanos = mandate.longRunningMs() * NANOS_PER_MS;
+    BitSet slots = new BitSet();
+    for (Map.Entry<Branch, Long> effect : running.entrySet()) {
+      if (nowNanos - effect.getValue() < thresholdNanos) {
+        break;
+      }
+      slots.set(slot(effect.getKey()));
+    }
+    return slots;
   }
 
   /** Whether no answer to the question can be waited for any longer. */

@@ -2,6 +2,8 @@ package io.raftoral.workflow.engine.run;
 
 import io.raftoral.raft.driver.Group;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.owners.Permit;
+import java.util.BitSet;
 import java.util.function.Consumer;
 
 /** This node's right to run effects. It ends by itself, and may have been renewed while the process stood still. */
@@ -13,10 +15,23 @@ interface Mandate {
    */
   long untilNanos(long term);
 
+  /** The slots whose running effects may outlast {@link #untilNanos}, and until when. */
+  default Permit.Grace grace() {
+    return Permit.Grace.EMPTY;
+  }
+
   /** Whether this process still acts for the runs of a slot on behalf of {@code term}, as it is applied here. */
   default boolean covers(int slot, long term) {
     return true;
   }
+
+  /** After how long an effect counts as long-running. */
+  default long longRunningMs() {
+    return 0;
+  }
+
+  /** Reports the slots with long-running effects, which should survive a pause. */
+  default void longRunning(BitSet slots) {}
 
   /** Whether it is the leader's lease: then effects do not begin again in a term whose leadership was handed over. */
   default boolean isOfLeader() {
@@ -36,6 +51,21 @@ interface Mandate {
       @Override
       public long untilNanos(long term) {
         return ownership.owners().inForce() ? ownership.permit().untilNanos() : leader.untilNanos(term);
+      }
+
+      @Override
+      public Permit.Grace grace() {
+        return ownership.permit().grace();
+      }
+
+      @Override
+      public long longRunningMs() {
+        return ownership.longRunningMs();
+      }
+
+      @Override
+      public void longRunning(BitSet slots) {
+        ownership.longRunning(slots);
       }
 
       @Override

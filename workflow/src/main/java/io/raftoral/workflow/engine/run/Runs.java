@@ -234,8 +234,11 @@ public final class Runs {
         }
       }
       case Applied.Owned owned -> {
+        boolean onlyMarks = owned.owners().version() == services.ownership().owners().version();
         services.ownership().owners(owned.owners());
-        ownershipChanged();
+        if (!onlyMarks) {
+          ownershipChanged();
+        }
       }
       case Applied.Expiring expiring -> retention.expiring(expiring.runs());
       case Applied.Removed removed -> {}

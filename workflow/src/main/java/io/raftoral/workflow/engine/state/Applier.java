@@ -15,6 +15,7 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -265,7 +266,11 @@ public final class Applier {
 
   private void assign(Command.AssignSlots a) {
     OwnerTable changed = writer.owners.assigned(a.parts(), a.from(), writer.entryTerm).withTypes(a.types(), writer.entryTerm);
-    if (changed.version() != writer.owners.version()) {
+    BitSet marked = a.marked();
+    if (marked != null) {
+      changed = changed.withMarked(marked);
+    }
+    if (!changed.equals(writer.owners)) {
       writer.owners = changed;
       writer.batch.put(keys.owners(), changed.encode().toByteArray());
       writer.events.add(new Applied.Owned(changed));

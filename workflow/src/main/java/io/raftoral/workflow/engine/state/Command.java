@@ -129,8 +129,20 @@ public sealed interface Command {
    *
    * @param from the version of the table that this was made from: a slot that has changed since stays as it is
    * @param types that get slots of their own, if they have none
+   * @param marked replaces {@link OwnerTable#marked}; null leaves it as it is. Needs format 4
    */
-  record AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types) implements Command {
+  record AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types, @Nullable BitSet marked)
+      implements Command {
+    /** Hands slots to other processes, and gives types slots of their own. */
+    public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types) {
+      this(timeMs, from, parts, types, null);
+    }
+
+    /** Returns a command that only replaces the marked slots. */
+    public static AssignSlots marking(long timeMs, BitSet marked) {
+      return new AssignSlots(timeMs, 0, List.of(), List.of(), marked);
+    }
+
     /** Hands slots to other processes. */
     public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts) {
       this(timeMs, from, parts, List.of());

@@ -74,7 +74,8 @@ public final class CommandCodec {
                   .setTo(part.to().encode()));
         }
         a.types().forEach(type -> assign.addTypes(Stored.type(type)));
-        builder.setAssign(assign);
+        BitSet marked = a.marked();
+        builder.setAssign(marked == null ? assign : assign.setMarked(UnsafeByteOperations.unsafeWrap(marked.toByteArray())));
       }
       case Command.Checkpoint _, Command.AskPlace _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
       case Command.Intent i ->
@@ -200,6 +201,7 @@ public final class CommandCodec {
           Command.ScheduleDue _,
           Command.Enroll _ ->
           2;
+      case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
           Command.PutQueue _,
           Command.ChangeQueue _,
@@ -269,7 +271,8 @@ public final class CommandCodec {
             a.getPartsList().stream()
                 .map(part -> new Command.AssignSlots.Part(BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
                 .toList(),
-            a.getTypesList().stream().map(Stored::type).toList());
+            a.getTypesList().stream().map(Stored::type).toList(),
+            a.hasMarked() ? BitSet.valueOf(a.getMarked().toByteArray()) : null);
       }
       case CHECKPOINT -> {
         WorkflowProto.Checkpoint c = command.getCheckpoint();

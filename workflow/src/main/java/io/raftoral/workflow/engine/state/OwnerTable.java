@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
+import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OwnerTable {
   /** There is no table: whoever leads acts for all workflows. */
-  public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of());
+  public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
 
   /** How many slots there are for workflow ids. */
   public static final int SLOTS = KeyLayout.SLOTS;
@@ -49,11 +50,15 @@ public final class OwnerTable {
   /** Which have slots of their own, in the order of these. */
   private final List<TypeVersion> types;
 
+  /** Never changed. */
+  private final BitSet marked;
+
   /** The slots of each process. Gathered once: the leader asks with each permit that it gives. */
   private final Map<Holder, BitSet> slots = new LinkedHashMap<>();
 
-  private OwnerTable(long version, Holder[] holders, long[] epochs, List<TypeVersion> types) {
+  private OwnerTable(long version, Holder[] holders, long[] epochs, List<TypeVersion> types, BitSet marked) {
     this.version = version;
+    this.marked = marked;
     this.types = types;
     this.holders = holders;
     this.epochs = epochs;
@@ -70,6 +75,16 @@ public final class OwnerTable {
   /** Grows with every change; 0 if there is no table. */
   public long version() {
     return version;
+  }
+
+  /** The slots in which an owner may rely on a grace period for long-running effects. */
+  public BitSet marked() {
+    return (BitSet) marked.clone();
+  }
+
+  /** Returns the table with exactly these slots {@link #marked}. Its version is the same, because no owner changes. */
+  public OwnerTable withMarked(BitSet slots) {
+    return inForce() ? new OwnerTable(version, holders, epochs, types, slots.get(0, holders.length)) : this;
   }
 
   /** The types that have slots of their own. */
@@ -167,7 +182,7 @@ public final class OwnerTable {
       }
     }
     boolean whole = inForce() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
-    return changed && whole ? new OwnerTable(next, changedHolders, changedEpochs, types) : this;
+    return changed && whole ? new OwnerTable(next, changedHolders, changedEpochs, types, marked) : this;
   }
 
   /**
@@ -192,7 +207,7 @@ public final class OwnerTable {
     long[] changedEpochs = Arrays.copyOf(epochs, length);
     Arrays.fill(changedHolders, holders.length, length, Holder.NOBODY);
     Arrays.fill(changedEpochs, epochs.length, length, next);
-    return new OwnerTable(next, changedHolders, changedEpochs, List.copyOf(all));
+    return new OwnerTable(next, changedHolders, changedEpochs, List.copyOf(all), marked);
   }
 
   /**
@@ -200,7 +215,7 @@ public final class OwnerTable {
    * since.
    */
   OwnerTable founding(long gap) {
-    return inForce() ? new OwnerTable(version + gap, holders, epochs, types) : this;
+    return inForce() ? new OwnerTable(version + gap, holders, epochs, types, new BitSet()) : this;
   }
 
   // ------------------------------------------------------------------------------------------- as it is kept
@@ -210,6 +225,7 @@ public final class OwnerTable {
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
     distinct.forEach(holder -> out.addHolders(holder.encode()));
     types.forEach(type -> out.addTypes(Stored.type(type)));
+    out.setMarked(ByteString.copyFrom(marked.toByteArray()));
     int from = 0;
     while (from < holders.length) {
       int to = from + 1;
@@ -242,7 +258,7 @@ public final class OwnerTable {
     if (from != slots) {
       throw new IllegalStateException("the table of owners names " + from + " of " + slots + " slots; the state is damaged");
     }
-    return new OwnerTable(in.getVersion(), holders, epochs, types);
+    return new OwnerTable(in.getVersion(), holders, epochs, types, BitSet.valueOf(in.getMarked().toByteArray()));
   }
 
   @Override
@@ -250,6 +266,7 @@ public final class OwnerTable {
     return other instanceof OwnerTable that
         && version == that.version
         && types.equals(that.types)
+        && marked.equals(that.marked)
         && Arrays.equals(holders, that.holders)
         && Arrays.equals(epochs, that.epochs);
   }

@@ -1,0 +1,27 @@
+package io.raftoral.workflow.engine.owners;
+
+/** What this process sees of its connections to the other members. A seam, like {@link Courier}. Thread-safe; never blocks. */
+public interface PeerConnections {
+  /** Sees no connection close. */
+  PeerConnections UNKNOWN =
+      new PeerConnections() {
+        @Override
+        public boolean isGone(long node) {
+          return false;
+        }
+
+        @Override
+        public int disconnectedPeers() {
+          return 0;
+        }
+      };
+
+  /** Whether a node's process appears to have ended: its connections closed, and its port refuses new ones. This may be wrong. */
+  boolean isGone(long node);
+
+  /**
+   * How many members this process has lost its connection to. A member that wrongly takes this process for {@linkplain #isGone gone}
+   * must be among them.
+   */
+  int disconnectedPeers();
+}

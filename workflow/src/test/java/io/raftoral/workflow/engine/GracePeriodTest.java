@@ -1,0 +1,241 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.engine.state.KeyLayout;
+import io.raftoral.workflow.engine.state.OwnerTable;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Long-running effects outlast a lapsed owner lease by a grace period, and never run on two nodes. Time is virtual. */
+class GracePeriodTest {
+  private final ProgramWorkflow program = new ProgramWorkflow();
+  private TestCluster cluster = program.shared(3);
+
+  @AfterEach
+  void noEffectRanOnTwoNodes() {
+    assertThat(cluster.world.overlaps()).isEmpty();
+  }
+
+  /** Node 1 leads. */
+  private void form() {
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
+    cluster.world.block();
+  }
+
+  private OwnerTable table() {
+    return cluster.engine(cluster.leader()).ownership().owners();
+  }
+
+  private long owner(String id) {
+    return Objects.requireNonNull(table().holder(KeyLayout.slot(id))).node();
+  }
+
+  private String idOwnedBy(int node, String prefix) {
+    return IntStream.range(0, 1_000).mapToObj(i -> prefix + i).filter(id -> owner(id) == node).findFirst().orElseThrow();
+  }
+
+  private String startEffect(int node, String id) {
+    var _ = cluster.engine(node).requests().execute(new Request.Start("program", 0, id, "\"l\"".getBytes(StandardCharsets.UTF_8)));
+    cluster.settle();
+    assertThat(executions(id)).containsExactly("n" + node);
+    return id;
+  }
+
+  private String longRunningOn(int node) {
+    String id = startEffect(node, idOwnedBy(node, "long-"));
+    cluster.advance(1_000);
+    return id;
+  }
+
+  private List<String> executions(String id) {
+    return cluster.world.calls().stream().filter(call -> call.context().workflowId().equals(id)).map(call -> call.context().node()).toList();
+  }
+
+  /** The node neither reaches the others nor receives the log. */
+  private void isolate(int node) {
+    IntStream.rangeClosed(1, 3).filter(other -> other != node).forEach(other -> cluster.cut.addAll(List.of(10 * node + other, 10 * other + node)));
+    cluster.node(node).hangs = true;
+  }
+
+  private void reconnect(int node) {
+    cluster.cut.clear();
+    cluster.node(node).hangs = false;
+  }
+
+  @Test
+  void aLongRunningEffectSurvivesTwoSecondsWithoutTheLeaderWhileIdleSlotsMove() {
+    form();
+    String idle = idOwnedBy(2, "idle-");
+    String id = longRunningOn(2);
+
+    isolate(2);
+    cluster.advance(1_100);
+    assertThat(owner(idle)).isNotEqualTo(2);
+    cluster.advance(900);
+    reconnect(2);
+    cluster.advance(10_000);
+
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(executions(id)).containsExactly("n2");
+    cluster.world.unblock();
+    cluster.advance(100);
+    ProgramWorkflow.check(cluster, 1, id);
+  }
+
+  @Test
+  void effectsOnAllNodesSurviveALeaderThatConfirmsNothingForTwoSeconds() {
+    form();
+    List<String> ids = List.of(longRunningOn(1), longRunningOn(2), longRunningOn(3));
+
+    cluster.node(1).group.quorum(false);
+    cluster.advance(2_000);
+    cluster.node(1).group.quorum(true);
+    cluster.advance(5_000);
+
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(ids).allSatisfy(id -> assertThat(executions(id)).hasSize(1));
+  }
+
+  @Test
+  void noEffectStartsDuringTheGracePeriod() {
+    form();
+    String id = longRunningOn(2);
+    String neighbour =
+        IntStream.iterate(0, i -> i + 1).mapToObj(i -> "n-" + i).filter(each -> KeyLayout.slot(each) == KeyLayout.slot(id)).findFirst().orElseThrow();
+    cluster.node(1).group.quorum(false);
+    cluster.advance(1_000);
+
+    var _ = cluster.engine(2).requests().execute(new Request.Start("program", 0, neighbour, "\"l\"".getBytes(StandardCharsets.UTF_8)));
+    cluster.advance(500);
+    assertThat(executions(neighbour)).isEmpty();
+
+    cluster.node(1).group.quorum(true);
+    cluster.advance(500);
+    assertThat(executions(neighbour)).containsExactly("n2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theEffectMovesAfterTheGracePeriodWhoeverLeads(boolean election) {
+    form();
+    String id = longRunningOn(2);
+
+    isolate(2);
+    if (election) {
+      cluster.elect(3);
+    }
+    cluster.advance(2_500);
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(owner(id)).isEqualTo(2);
+
+    cluster.advance(1_000);
+    assertThat(cluster.world.interruptions()).isOne();
+    assertThat(executions(id)).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aProcessThatIsGoneGetsNoGracePeriod(int node) {
+    form();
+    String id = longRunningOn(node);
+
+    cluster.crash(node);
+    IntStream.rangeClosed(1, 3).filter(other -> other != node).forEach(other -> cluster.refusing.add(10 * other + node));
+    if (node == 1) {
+      cluster.elect(3);
+    }
+    cluster.advance(1_100);
+
+    assertThat(executions(id)).hasSize(2);
+  }
+
+  @Test
+  void oneRefusedConnectionDoesNotEndTheGracePeriod() {
+    form();
+    String id = longRunningOn(2);
+
+    isolate(2);
+    cluster.refusing.addAll(List.of(12, 21));
+    cluster.advance(2_500);
+
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(owner(id)).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_500})
+  void aLiveProcessThatAppearsGoneStopsItsEffectsFirst(int silentMs) {
+    form();
+    String id = longRunningOn(2);
+
+    isolate(2);
+    cluster.advance(silentMs);
+    cluster.refusing.addAll(List.of(12, 21, 32, 23));
+    cluster.advance(1_100);
+
+    assertThat(cluster.world.interruptions()).isOne();
+    assertThat(executions(id)).hasSize(2);
+  }
+
+  @Test
+  void marksAreReplicatedAndRemovedAfterTheEffectHasEnded() {
+    form();
+    long version = table().version();
+    String id = longRunningOn(2);
+    assertThat(cluster.engine(3).ownership().owners().marked().stream()).containsExactly(KeyLayout.slot(id));
+    assertThat(table().version()).isEqualTo(version);
+
+    cluster.crash(3);
+    cluster.restart(3);
+    cluster.sendSnapshot(1, 3);
+    assertThat(cluster.engine(3).ownership().owners().marked().stream()).containsExactly(KeyLayout.slot(id));
+
+    cluster.world.unblock();
+    cluster.advance(4_000);
+    assertThat(table().marked().isEmpty()).isTrue();
+  }
+
+  @Test
+  void thereIsNoGracePeriodWhileAMemberRunsTheOlderRelease() {
+    cluster = program.on(TestCluster.unopened(3, config -> config, program.type)).share();
+    cluster.node(3).format = Format.THIRD;
+    cluster.open();
+    form();
+    String id = longRunningOn(2);
+    assertThat(table().marked().isEmpty()).isTrue();
+
+    isolate(2);
+    cluster.advance(1_100);
+
+    assertThat(cluster.world.interruptions()).isOne();
+    assertThat(executions(id)).hasSize(2);
+  }
+
+  @Test
+  void aLeaderThatOwnsEverythingRequestsElectionGraceOnlyWhileAnEffectRunsLong() {
+    cluster = program.on(TestCluster.of(3, program.type));
+    form();
+    startEffect(1, "long");
+    cluster.advance(100);
+    assertThat(cluster.node(1).group.electionGraceMs()).isZero();
+
+    cluster.advance(200);
+    assertThat(cluster.node(1).group.electionGraceMs()).isEqualTo(2_000);
+
+    cluster.world.unblock();
+    cluster.advance(100);
+    assertThat(cluster.node(1).group.electionGraceMs()).isZero();
+  }
+}
