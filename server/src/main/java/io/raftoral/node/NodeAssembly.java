@@ -27,6 +27,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 
@@ -116,8 +117,17 @@ public final class NodeAssembly {
 
   /** Returns the request channel to a member. If it has just been removed, every request on the channel fails as unreachable. */
   public static RequestChannel requestChannel(NettyTransport transport, long node) {
+    return channelOrUnreachable(() -> transport.requestChannel(node));
+  }
+
+  /** Like {@link #requestChannel}, for {@linkplain NettyTransport#controlChannel control requests}. */
+  public static RequestChannel controlChannel(NettyTransport transport, long node) {
+    return channelOrUnreachable(() -> transport.controlChannel(node));
+  }
+
+  private static RequestChannel channelOrUnreachable(Supplier<RequestChannel> channel) {
     try {
-      return transport.requestChannel(node);
+      return channel.get();
     } catch (TransportException gone) {
       return new RequestChannel() {
         @Override

@@ -3,11 +3,13 @@ package io.raftoral.workflow.node;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.node.MemberTable;
 import io.raftoral.proto.Roster;
+import io.raftoral.raft.message.Message;
 import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.client.ClientCodec;
+import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
@@ -16,21 +18,27 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 
 /** The member table of a workflow node, which also sends requests to members and authorizes theirs. Thread-safe. */
 final class Members extends MemberTable {
   private final LongFunction<RequestChannel> channels;
+  private final LongFunction<RequestChannel> controlChannels;
+  private final Reachability reachability = new Reachability();
+  private volatile LongSupplier leader = () -> Message.NOBODY;
 
-  /** Creates the table; {@code channels} returns the request channel to a member. */
+  /** Creates the table; {@code channels} and {@code controlChannels} return the two channels to a member. */
   Members(
       String cluster,
       String origin,
       long self,
       Map<String, HostPort> addresses,
       Roster roster,
-      LongFunction<RequestChannel> channels) {
+      LongFunction<RequestChannel> channels,
+      LongFunction<RequestChannel> controlChannels) {
     super(cluster, origin, self, addresses(addresses), roster);
     this.channels = channels;
+    this.controlChannels = controlChannels;
   }
 
   static Map<String, NetworkAddress> addresses(Map<String, HostPort> peers) {
@@ -53,14 +61,69 @@ final class Members extends MemberTable {
     };
   }
 
+  /** Whether members send this request to keep the cluster working. Such requests do not share the limits of clients. */
+  static boolean isControl(Request request) {
+    return request instanceof Request.OfOwner || request instanceof Request.Announce || request instanceof Request.Diverged;
+  }
+
+  /** From now on, requests for an unreachable owner are relayed through the node that {@code current} returns. */
+  void relayThroughLeader(LongSupplier current) {
+    leader = current;
+  }
+
   /**
-   * Asks another node for its own answer: it asks nobody in turn. Fails as its channel does, or with {@link
-   * InvalidProtocolBufferException} if it answers what this node does not understand.
+   * Asks another node for its own response: it asks nobody in turn. Fails as its channel does, or with {@link
+   * InvalidProtocolBufferException} if this node cannot read the response.
+   *
+   * <p>If the request is for a workflow's owner that this node cannot reach, it goes to the leader, which forwards it. Every owner reaches
+   * the leader, or it loses its workflows. A read takes that route as soon as the direct one fails. A command takes it when the caller
+   * retries, because the caller has to know that the first attempt may have been executed.
    */
   CompletableFuture<Answer> ask(long node, Request request, long timeoutMs) {
-    return channels
+    if (reachability.isUnreachable(node) && canRelay(node, request)) {
+      return relay(node, request, timeoutMs);
+    }
+    if (!isOwnerRead(request)) {
+      return send(node, new ClientCodec.Call(request, true), timeoutMs);
+    }
+    Deadline deadline = Deadline.afterMs(Math.max(1, timeoutMs));
+    return send(node, new ClientCodec.Call(request, true), timeoutMs)
+        .exceptionallyCompose(
+            failure ->
+                Reachability.isNetworkFailure(failure) && !deadline.isOver() && canRelay(node, request)
+                    ? relay(node, request, deadline.leftMs())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean isOwnerRead(Request request) {
+    return request.plain() instanceof Request.Query || request.plain() instanceof Request.Describe;
+  }
+
+  private boolean canRelay(long node, Request request) {
+    long via = leader.getAsLong();
+    boolean forOwner = isOwnerRead(request) || request.plain() instanceof Request.Command command && command.isForOwner();
+    return forOwner && via != Message.NOBODY && via != node && via != self().id() && !reachability.isUnreachable(via);
+  }
+
+  private CompletableFuture<Answer> relay(long node, Request request, long timeoutMs) {
+    if (reachability.claimProbe(node)) {
+      var _ = send(node, new ClientCodec.Call(new Request.AskMembers(false), true), Reachability.PROBE_MS);
+    }
+    return send(leader.getAsLong(), new ClientCodec.Call(request, false, true), timeoutMs);
+  }
+
+  private CompletableFuture<Answer> send(long node, ClientCodec.Call call, long timeoutMs) {
+    return (isControl(call.request()) ? controlChannels : channels)
         .apply(node)
-        .request(ClientCodec.encode(new ClientCodec.Call(request, true)), Duration.ofMillis(Math.max(1, timeoutMs)))
+        .request(ClientCodec.encode(call), Duration.ofMillis(Math.max(1, timeoutMs)))
+        .whenComplete(
+            (reply, failure) -> {
+              if (failure == null) {
+                reachability.responded(node);
+              } else {
+                reachability.failed(node, failure);
+              }
+            })
         .thenApply(
             reply -> {
               try {

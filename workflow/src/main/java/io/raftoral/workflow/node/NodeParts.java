@@ -33,13 +33,9 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
-import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -122,15 +118,16 @@ final class NodeParts {
       logStore.onSync(engine.latencies()::synced);
       Roster known = engine.roster();
       Roster founders = known.revision() == 0 ? self.roster().get() : known;
-      members = new Members(settings.cluster(), directory.identity().origin(), id, settings.peers(), founders, this::channel);
+      members = new Members(settings.cluster(), directory.identity().origin(), id, settings.peers(), founders, this::channel, this::controlChannel);
       NodeAssembly.Options options = options(settings);
       replication = assembly.openReplication(storage, options, members, engine, onFailure);
       transport = replication.transport();
       transport.wallClock(environment.wallClock());
       driver = replication.driver();
       group = replication.group();
-      engine.courier((node, request) -> ask(node, request, settings.electionTimeout()));
+      engine.courier((node, request) -> members.ask(node, request, settings.electionTimeout().toMillis() / 2));
       engine.bind(group);
+      engine.ownership().observe(new TransportConnections(transport));
 
       int maxWaits = settings.maxConcurrentRequests() * WAITS_PER_REQUEST;
       requestThreads =
@@ -260,15 +257,14 @@ final class NodeParts {
         : watched.compute(node, (_, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
   }
 
+  private RequestChannel controlChannel(long node) {
+    return NodeAssembly.controlChannel(transport, node);
+  }
+
   /** Reads the files that tell codes and releases apart: a release may be put in their place while this process goes on. */
   private static void readCode(WorkflowType<?, ?> type) {
     var _ = CodePrint.of(type.code());
     var _ = CodeRelease.of(type.code());
-  }
-
-  /** Asks another node on behalf of the workflows that this one acts for. */
-  private CompletableFuture<Answer> ask(long node, Request.OfOwner request, Duration electionTimeout) {
-    return members.ask(node, request, electionTimeout.toMillis() / 2);
   }
 
   private static EngineConfig engineConfig(NodeSettings settings, Holder self) {

@@ -49,6 +49,9 @@ final class RequestServer implements RequestHandler {
    */
   static final long MAX_TIMEOUT_MS = 60_000;
 
+  /** How many control requests of members may be in flight. Each member has only a few at a time. */
+  private static final int MAX_CONTROL_REQUESTS = 1_024;
+
   /** How long this node tries to tell the leader something, before it begins anew. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -68,6 +71,7 @@ final class RequestServer implements RequestHandler {
 
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger waits = new AtomicInteger();
+  private final AtomicInteger controlRequests = new AtomicInteger();
 
   /** Numbers the requests. */
   private final AtomicLong numbers = new AtomicLong();
@@ -100,6 +104,7 @@ final class RequestServer implements RequestHandler {
     this.maxRequests = maxRequests;
     this.maxWaits = maxWaits;
     this.latencies = latencies;
+    members.relayThroughLeader(() -> replica.role().leader());
     reads = new ReadRequests(replica, members, threads);
     Measurements.refusals().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
   }
@@ -122,8 +127,10 @@ final class RequestServer implements RequestHandler {
     }
     long boundedMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
     long marginMs = Math.min(boundedMs / REPLY_MARGIN_DIVISOR, MAX_REPLY_MARGIN_MS);
+    Deadline deadline = Deadline.afterMs(Math.max(1, boundedMs - marginMs));
     Futures.whenDone(
-        serve(call.request(), call.forwarded(), Deadline.afterMs(Math.max(1, boundedMs - marginMs))),
+        // The node that relays a request has counted it.
+        call.relayed() ? take(call.request(), false, deadline) : serve(call.request(), call.forwarded(), deadline),
         answer -> send(reply, answer),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
@@ -190,8 +197,9 @@ final class RequestServer implements RequestHandler {
 
   private CompletableFuture<Answer> take(Request request, boolean forwarded, Deadline deadline) {
     boolean waiting = request instanceof Request.AwaitEnd || request instanceof Request.AwaitUpdate;
-    AtomicInteger count = waiting ? waits : requests;
-    int most = waiting ? maxWaits : maxRequests;
+    boolean control = Members.isControl(request);
+    AtomicInteger count = control ? controlRequests : waiting ? waits : requests;
+    int most = control ? MAX_CONTROL_REQUESTS : waiting ? maxWaits : maxRequests;
     if (count.incrementAndGet() > most) {
       count.decrementAndGet();
       return CompletableFuture.completedFuture(

@@ -46,7 +46,7 @@ abstract class NodeOfThree {
     for (int i = 1; i <= 3; i++) {
       nodes.add(new Roster.Node(i, "n" + i, "127.0.0.1:" + i, Roster.Standing.VOTER));
     }
-    return new Members("c", "", 1, Map.of(), new Roster(0, nodes), id -> new Channel());
+    return new Members("c", "", 1, Map.of(), new Roster(0, nodes), id -> new Channel(), id -> new Channel());
   }
 
   /** To any other node. */
