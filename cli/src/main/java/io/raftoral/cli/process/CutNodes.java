@@ -2,11 +2,23 @@ package io.raftoral.cli.process;
 
 import java.io.InterruptedIOException;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Which nodes are cut off, and how. The relays of a cluster share it: what a node sends passes the relays of the others. */
 final class CutNodes {
   private final Map<String, LinkCut> cuts = new HashMap<>();
+
+  /** Pairs of nodes between which nothing passes, as {@code [from, to]}. */
+  private final Set<List<String>> separated = new HashSet<>();
+
+  /** Cuts the links between two nodes, until either is healed. Both still reach all others. */
+  synchronized void separate(String one, String other) {
+    separated.add(List.of(one, other));
+    separated.add(List.of(other, one));
+  }
 
   synchronized void cut(String node, LinkCut cut) {
     cuts.put(node, cut);
@@ -15,6 +27,7 @@ final class CutNodes {
 
   synchronized void heal(String node) {
     cuts.remove(node);
+    separated.removeIf(pair -> pair.contains(node));
     notifyAll();
   }
 
@@ -25,7 +38,7 @@ final class CutNodes {
    */
   synchronized void awaitWay(String from, String to, boolean fromCaller) throws InterruptedIOException {
     try {
-      while (holds(from, true, !fromCaller) || holds(to, false, fromCaller)) {
+      while (holds(from, true, !fromCaller) || holds(to, false, fromCaller) || separated.contains(List.of(from, to))) {
         wait();
       }
     } catch (InterruptedException e) {
