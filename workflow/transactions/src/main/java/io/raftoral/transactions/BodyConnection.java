@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.Dialects;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -7,6 +8,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -22,14 +24,41 @@ final class BodyConnection implements InvocationHandler {
 
   private final Connection connection;
 
-  private BodyConnection(Connection connection) {
+  /** Whether the body is that of a step, whose own statements fix the isolation level and detect a rollback. */
+  private final boolean step;
+
+  /** The last error with which the database rolled the transaction back, such as a deadlock. */
+  private @Nullable SQLException rollback;
+
+  private BodyConnection(Connection connection, boolean step) {
     this.connection = connection;
+    this.step = step;
   }
 
-  static Connection of(Connection connection) {
-    return (Connection)
-        Proxy.newProxyInstance(
-            BodyConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, new BodyConnection(connection));
+  /** The connection for the body of {@code once}. */
+  static Connection ofStep(Connection connection) {
+    return new BodyConnection(connection, true).proxy();
+  }
+
+  /** Runs the body of {@code inTransaction}, and throws if it has caught an error that ended the transaction. */
+  static <T extends @Nullable Object, E extends Exception> T runChecked(Connection connection, TransactionBody<T, E> body)
+      throws SQLException, E {
+    BodyConnection handler = new BodyConnection(connection, false);
+    T result = body.run(handler.proxy());
+    Dialects.checkNotAborted(connection);
+    // PostgreSQL can recover at a savepoint. Other databases silently begin a new transaction.
+    if (handler.rollback != null && !Dialects.isPostgres(connection)) {
+      throw new SQLException(
+          "the database rolled the transaction back after an error that the body caught, so nothing was committed: "
+              + handler.rollback.getMessage(),
+          handler.rollback.getSQLState(),
+          handler.rollback);
+    }
+    return result;
+  }
+
+  private Connection proxy() {
+    return (Connection) Proxy.newProxyInstance(BodyConnection.class.getClassLoader(), new Class<?>[] {Connection.class}, this);
   }
 
   @Override
@@ -52,6 +81,10 @@ final class BodyConnection implements InvocationHandler {
         }
         return null;
       }
+      case "setTransactionIsolation" -> {
+        requireIsolation((Integer) Objects.requireNonNull(Objects.requireNonNull(arguments)[0]));
+        return null;
+      }
       case "prepareStatement", "prepareCall" -> check(arguments);
       case "equals" -> {
         return arguments != null && proxy == arguments[0];
@@ -59,7 +92,22 @@ final class BodyConnection implements InvocationHandler {
       default -> {}
     }
     Object result = call(connection, method, arguments);
-    return result instanceof Statement statement && method.getName().equals("createStatement") ? checked(statement) : result;
+    return result instanceof Statement statement && (!step || method.getName().equals("createStatement"))
+        ? checked(statement, method.getReturnType())
+        : result;
+  }
+
+  /** Within a transaction, drivers would apply the level to later transactions only, or commit first. */
+  private void requireIsolation(int level) throws SQLException {
+    if (level <= connection.getTransactionIsolation()) {
+      return;
+    }
+    if (step || !(Dialects.isPostgres(connection) || Dialects.isMySql(connection))) {
+      throw new SQLException(
+          "the body cannot raise the isolation level of its transaction to " + Dialects.isolationName(level)
+              + ": use Transactions.withIsolation(…)");
+    }
+    Dialects.setLocalIsolation(connection, level);
   }
 
   private static @Nullable Object call(Object target, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
@@ -70,14 +118,27 @@ final class BodyConnection implements InvocationHandler {
     }
   }
 
-  /** A statement that is told its text when it is run. */
-  private static Object checked(Statement statement) {
+  /** Wraps a statement to check its SQL text and to observe rollbacks. */
+  @SuppressWarnings("ReferenceEquality") // the proxy has no other identity
+  private Object checked(Statement statement, Class<?> type) {
     return Proxy.newProxyInstance(
         BodyConnection.class.getClassLoader(),
-        new Class<?>[] {Statement.class},
+        new Class<?>[] {type},
         (proxy, method, arguments) -> {
-          check(arguments);
-          return call(statement, method, arguments);
+          if (method.getName().equals("equals")) {
+            return proxy == arguments[0];
+          }
+          if (type == Statement.class) {
+            check(arguments);
+          }
+          try {
+            return call(statement, method, arguments);
+          } catch (SQLException failed) {
+            if (SqlFailures.isRollback(failed)) {
+              rollback = failed;
+            }
+            throw failed;
+          }
         });
   }
 

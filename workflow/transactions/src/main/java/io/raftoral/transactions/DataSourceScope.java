@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -37,7 +38,12 @@ final class DataSourceScope implements TransactionScope {
     T result;
     Settings before = null;
     try {
-      before = Settings.replace(connection, isolation);
+      // Behind PgBouncer, a session setting would miss this transaction and reach those of other clients.
+      boolean local = isolation != AS_CONFIGURED && Dialects.isPostgres(connection);
+      before = Settings.replace(connection, local ? AS_CONFIGURED : isolation);
+      if (local) {
+        Dialects.setLocalIsolation(connection, isolation);
+      }
       open.set(transaction);
       result = body.run(connection);
       connection.commit();
@@ -76,6 +82,11 @@ final class DataSourceScope implements TransactionScope {
     } catch (SQLException broken) {
       Transactions.LOG.debug("a connection broke after its transaction had ended", broken);
     }
+  }
+
+  @Override
+  public TransactionScope withIsolation(int level) {
+    return new DataSourceScope(dataSource, level);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.raftoral.transactions;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +47,25 @@ final class SqlFailures {
 
   private static boolean mayPass(SQLException sql) {
     String state = String.valueOf(sql.getSQLState());
-    return sql instanceof SQLTransientException
+    return sql instanceof SQLTransientException && !isUnclassifiedServerError(sql)
         || sql instanceof SQLRecoverableException
         || PASSING_STATES.contains(state)
         || state.length() == 5 && PASSING_CLASSES.contains(state.substring(0, 2))
         || state.equals("HY000") && PASSING_WITHOUT_STATE.contains(sql.getErrorCode());
+  }
+
+  /**
+   * MariaDB's driver throws {@link SQLTransientConnectionException} for every SQL state that it does not know, such as that of a trigger's
+   * {@code SIGNAL}. Connection pools throw the same class, but without an error code or with the driver's exception as the cause.
+   */
+  private static boolean isUnclassifiedServerError(SQLException sql) {
+    return sql instanceof SQLTransientConnectionException && sql.getErrorCode() > 0 && sql.getCause() == null;
+  }
+
+  /** Whether the database has rolled back the whole transaction. Code 1020 is a write conflict under MariaDB's snapshot isolation. */
+  static boolean isRollback(SQLException sql) {
+    String state = String.valueOf(sql.getSQLState());
+    return state.startsWith("40") || state.equals("HY000") && sql.getErrorCode() == 1020;
   }
 
   /**

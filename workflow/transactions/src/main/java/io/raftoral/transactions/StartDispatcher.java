@@ -35,8 +35,16 @@ public final class StartDispatcher implements AutoCloseable {
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);
   private static final long COUNT_EVERY_NANOS = 5_000_000_000L;
 
+  /** Longer than a node waits for the status of an unresponsive member. */
+  private static final Duration NAME_TIMEOUT = Duration.ofSeconds(5);
+
+  /** How long another cluster's start may be overdue before it is reported. */
+  private static final Duration NEGLECTED_AFTER = Duration.ofMinutes(10);
+
   private final DataSourceScope scope;
   private final RaftoralClient client;
+  private final Outbox outbox;
+  private final ClusterLookup lookup;
   private final Bell bell;
   private final Thread thread = new Thread(this::run, "raftoral-starts");
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
@@ -44,19 +52,27 @@ public final class StartDispatcher implements AutoCloseable {
   private volatile boolean closed;
   private volatile StartCounts counts = new StartCounts(0, 0, Duration.ZERO);
 
+  // Confined to the dispatcher's thread.
+  private boolean warnedOfMigration;
+  private List<ClusterIdentity> neglected = List.of();
+
   /** What has become of a start that was sent; {@code problem} is null if the cluster has it. */
   private record Answer(StartTable.Row row, @Nullable String problem, boolean forGood) {}
 
-  StartDispatcher(DataSource database, RaftoralClient client, Bell bell) {
+  StartDispatcher(DataSource database, RaftoralClient client, Outbox outbox) {
     // At a higher level MySQL and MariaDB would lock the places of new rows too, and with them the transactions that insert those.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
-    this.bell = bell;
+    this.outbox = outbox;
+    bell = outbox.bell();
+    lookup = new ClusterLookup(client, outbox);
+    senders.execute(lookup);
+    lookup.awaitName(NAME_TIMEOUT);
     thread.setDaemon(true);
     thread.start();
   }
 
-  /** How many starts wait or have failed, of all nodes; some seconds old. */
+  /** How many starts wait or have failed, of all nodes of this cluster; some seconds old. */
   public StartCounts counts() {
     return counts;
   }
@@ -70,7 +86,7 @@ public final class StartDispatcher implements AutoCloseable {
       try {
         boolean more = scope.inTransaction(this::dispatch);
         if (System.nanoTime() - countedNanos >= COUNT_EVERY_NANOS) {
-          counts = scope.inTransaction(StartTable::count);
+          counts = scope.inTransaction(this::inspect);
           countedNanos = System.nanoTime();
         }
         failing = false;
@@ -92,9 +108,32 @@ public final class StartDispatcher implements AutoCloseable {
     }
   }
 
+  /** Counts this cluster's starts, and warns of a missing migration or of starts that no cluster takes. */
+  private StartCounts inspect(Connection connection) throws SQLException {
+    ClusterIdentity cluster = lookup.cluster();
+    Outbox.Filter own = outbox.visible(connection, cluster);
+    if (outbox.isMigrated(connection)) {
+      List<ClusterIdentity> found = StartTable.neglectedClusters(connection, own, NEGLECTED_AFTER);
+      if (!found.isEmpty() && !found.equals(neglected)) {
+        Transactions.LOG.warn(
+            "raftoral_starts has overdue workflow starts for {}, which this dispatcher for {} does not take. If that cluster was renamed"
+                + " or replaced, update cluster_name and cluster_id in those rows",
+            found,
+            cluster);
+      }
+      neglected = found;
+    } else if (!warnedOfMigration) {
+      warnedOfMigration = true;
+      Transactions.LOG.warn(
+          "raftoral_starts has no cluster columns, so any cluster that shares the table may take any workflow start: run migration 2 of"
+              + " raftoral-transactions, such as postgresql-2.sql");
+    }
+    return StartTable.count(connection, own);
+  }
+
   /** Sends starts that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
-    List<StartTable.Row> rows = StartTable.due(connection, BATCH);
+    List<StartTable.Row> rows = StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH);
     List<Future<Answer>> sent = new ArrayList<>();
     for (StartTable.Row each : rows) {
       sent.add(senders.submit(() -> send(each)));

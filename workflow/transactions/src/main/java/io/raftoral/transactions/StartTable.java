@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class StartTable {
   private static final int MOST_FAILED = 1_000;
   private static final int MOST_PROBLEM = 4_000;
+  private static final int MAX_NEGLECTED = 10;
 
   /** When failed starts are due. */
   private static final long NEVER = Long.MAX_VALUE;
@@ -85,12 +86,15 @@ final class StartTable {
 
   /** Keeps a start. Its values stay in their envelopes until the cluster has them. */
   static void insert(
-      Connection connection, String type, String workflowId, String input, StartOptions options, Envelopes envelopes) throws SQLException {
+      Connection connection, Outbox outbox, String type, String workflowId, String input, StartOptions options, Envelopes envelopes)
+      throws SQLException {
+    ClusterIdentity cluster = outbox.cluster();
+    boolean scoped = !cluster.name().isEmpty() && outbox.isMigrated(connection);
     long nowMs = System.currentTimeMillis();
     try (PreparedStatement insert =
         connection.prepareStatement(
-            "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms)"
-                + " VALUES (?, ?, ?, ?, ?, ?, ?)")) {
+            "INSERT INTO raftoral_starts (id, workflow_id, workflow_type, input, options, created_ms, due_ms"
+                + (scoped ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)" : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
       insert.setString(1, UUID.randomUUID().toString());
       insert.setString(2, workflowId);
       insert.setString(3, type);
@@ -98,6 +102,10 @@ final class StartTable {
       insert.setString(5, options.equals(StartOptions.DEFAULT) ? null : json(options, envelopes));
       insert.setLong(6, nowMs);
       insert.setLong(7, nowMs);
+      if (scoped) {
+        insert.setString(8, cluster.name());
+        insert.setString(9, cluster.id().isEmpty() ? null : cluster.id());
+      }
       insert.executeUpdate();
     }
   }
@@ -107,12 +115,13 @@ final class StartTable {
   }
 
   /** Locks starts that are due and that nobody else has locked. */
-  static List<Row> due(Connection connection, int most) throws SQLException {
+  static List<Row> due(Connection connection, Outbox.Filter filter, int most) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
-            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ?"
+            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND " + filter.sql()
                 + " ORDER BY due_ms LIMIT " + most + " FOR UPDATE SKIP LOCKED")) {
       select.setLong(1, System.currentTimeMillis());
+      filter.bind(select, 2);
       List<Row> rows = new ArrayList<>();
       try (ResultSet found = select.executeQuery()) {
         while (found.next()) {
@@ -166,12 +175,12 @@ final class StartTable {
     }
   }
 
-  static List<FailedStart> failed(Connection connection) throws SQLException {
+  static List<FailedStart> failed(Connection connection, Outbox.Filter filter) throws SQLException {
     try (PreparedStatement select =
             connection.prepareStatement(
-                "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL"
-                    + " ORDER BY failed_ms DESC LIMIT " + MOST_FAILED);
-        ResultSet found = select.executeQuery()) {
+                "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL AND "
+                    + filter.sql() + " ORDER BY failed_ms DESC LIMIT " + MOST_FAILED);
+        ResultSet found = query(select, filter)) {
       List<FailedStart> failed = new ArrayList<>();
       while (found.next()) {
         failed.add(
@@ -181,23 +190,49 @@ final class StartTable {
     }
   }
 
-  static int retry(Connection connection, String workflowId) throws SQLException {
+  static int retry(Connection connection, Outbox.Filter filter, String workflowId) throws SQLException {
     try (PreparedStatement update =
         connection.prepareStatement(
-            "UPDATE raftoral_starts SET due_ms = ?, created_ms = ?, failed_ms = NULL WHERE workflow_id = ? AND failed_ms IS NOT NULL")) {
+            "UPDATE raftoral_starts SET due_ms = ?, created_ms = ?, failed_ms = NULL WHERE workflow_id = ? AND failed_ms IS NOT NULL AND "
+                + filter.sql())) {
       long nowMs = System.currentTimeMillis();
       update.setLong(1, nowMs);
       update.setLong(2, nowMs);
       update.setString(3, workflowId);
+      filter.bind(update, 4);
       return update.executeUpdate();
     }
   }
 
-  static StartCounts count(Connection connection) throws SQLException {
+  /** The clusters with starts outside of {@code own} that have been due for at least {@code overdue}: nobody dispatches for them. */
+  static List<ClusterIdentity> neglectedClusters(Connection connection, Outbox.Filter own, Duration overdue) throws SQLException {
+    try (PreparedStatement select =
+        connection.prepareStatement(
+            "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT (" + own.sql()
+                + ") ORDER BY cluster_name, cluster_id LIMIT " + MAX_NEGLECTED)) {
+      select.setLong(1, System.currentTimeMillis() - overdue.toMillis());
+      own.bind(select, 2);
+      List<ClusterIdentity> clusters = new ArrayList<>();
+      try (ResultSet found = select.executeQuery()) {
+        while (found.next()) {
+          clusters.add(new ClusterIdentity(found.getString(1), Objects.requireNonNullElse(found.getString(2), "")));
+        }
+      }
+      return clusters;
+    }
+  }
+
+  private static ResultSet query(PreparedStatement select, Outbox.Filter filter) throws SQLException {
+    filter.bind(select, 1);
+    return select.executeQuery();
+  }
+
+  static StartCounts count(Connection connection, Outbox.Filter filter) throws SQLException {
     try (PreparedStatement select =
             connection.prepareStatement(
-                "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM raftoral_starts");
-        ResultSet found = select.executeQuery()) {
+                "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM raftoral_starts WHERE "
+                    + filter.sql());
+        ResultSet found = query(select, filter)) {
       found.next();
       long failed = found.getLong(2);
       long waiting = found.getLong(1) - failed;

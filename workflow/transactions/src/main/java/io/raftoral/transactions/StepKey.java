@@ -19,9 +19,9 @@ final class StepKey {
 
   /** The run whose side effect has made a row. */
   record Run(String cluster, String workflowId, long number) {
-    /** Whether a cluster of this name has made it. */
-    boolean isOf(String name) {
-      return cluster.equals(name) || cluster.matches(Pattern.quote(name) + "-[0-9a-f]+");
+    /** Whether the run belongs to this cluster. Keys of runs that began under release 0.1.0 have no cluster ID. */
+    boolean isOf(ClusterIdentity owner) {
+      return cluster.equals(owner.name()) || !owner.id().isEmpty() && cluster.equals(owner.name() + "-" + owner.id());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import java.sql.Connection;
@@ -27,7 +28,7 @@ final class StepPurge {
 
   private final TransactionScope scope;
   private final RaftoralClient client;
-  private final String cluster;
+  private final ClusterIdentity cluster;
   private final long beforeMs;
 
   /** When runs ended, null for open ones. Steps of a run follow each other, but not all databases sort numbers as we do. */
@@ -38,7 +39,11 @@ final class StepPurge {
   StepPurge(TransactionScope scope, RaftoralClient client, Instant oldestBackup) {
     this.scope = scope;
     this.client = client;
-    cluster = client.clusterStatus().cluster();
+    ClusterStatus status = client.clusterStatus(false);
+    cluster = new ClusterIdentity(status.cluster(), status.clusterId());
+    if (cluster.id().isEmpty()) {
+      Transactions.LOG.warn("cluster {} did not report its ID, so its steps are not purged: upgrade all nodes to 0.4.0 or newer", cluster.name());
+    }
     beforeMs = Math.min(oldestBackup.toEpochMilli(), System.currentTimeMillis() - LATECOMERS.toMillis());
   }
 
@@ -54,7 +59,10 @@ final class StepPurge {
       for (Old each : page) {
         Long endMs = each.runEndedMs() == null ? end(each.key()) : each.runEndedMs();
         if (endMs != null && endMs < beforeMs) {
-          over.add(each.key());
+          // The stored end time may stem from another cluster's purge. In release 0.3.0 that also marked open runs of a namesake.
+          if (end(each.key()) != null) {
+            over.add(each.key());
+          }
         } else if (endMs != null && each.runEndedMs() == null) {
           ended.put(each.key(), endMs);
         }

@@ -5,6 +5,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -17,12 +19,26 @@ final class Tables {
   /** How long another node may take to create them. */
   private static final Duration OTHERS_TIME = Duration.ofSeconds(10);
 
-  /** Creates the tables if they are missing; another node may do the same at the same time. */
+  /** Applies the migrations that are missing; another node may do the same at the same time. Requires auto-commit. */
   static void create(Connection connection) throws SQLException {
-    if (exist(connection)) {
+    if (!exist(connection)) {
+      createInitial(connection);
+    }
+    if (hasClusterColumns(connection)) {
       return;
     }
-    for (String statement : migration(connection.getMetaData().getDatabaseProductName()).split(";\\s*(?:\\n|$)", -1)) {
+    try (Statement alter = connection.createStatement()) {
+      alter.execute(migration(connection, "-2"));
+    } catch (SQLException | IllegalStateException failed) {
+      // The tables work without the columns, and an application that only uses existing tables may lack the right to alter them.
+      if (!hasClusterColumns(connection)) {
+        Transactions.LOG.warn("the cluster columns could not be added to raftoral_starts: run migration 2 as the table's owner", failed);
+      }
+    }
+  }
+
+  private static void createInitial(Connection connection) throws SQLException {
+    for (String statement : migration(connection, "").split(";\\s*(?:\\n|$)", -1)) {
       if (statement.isBlank()) {
         continue;
       }
@@ -40,8 +56,18 @@ final class Tables {
     }
   }
 
-  static boolean isPostgres(Connection connection) throws SQLException {
-    return connection.getMetaData().getDatabaseProductName().equalsIgnoreCase("PostgreSQL");
+  /** Whether migration 2 was applied. Does not name the columns, because an error would abort a PostgreSQL transaction. */
+  static boolean hasClusterColumns(Connection connection) throws SQLException {
+    try (Statement query = connection.createStatement();
+        ResultSet none = query.executeQuery("SELECT * FROM raftoral_starts WHERE 1 = 0")) {
+      ResultSetMetaData columns = none.getMetaData();
+      for (int i = 1; i <= columns.getColumnCount(); i++) {
+        if (columns.getColumnName(i).equalsIgnoreCase("cluster_id")) {
+          return true;
+        }
+      }
+      return false;
+    }
   }
 
   private static boolean exist(Connection connection) throws SQLException {
@@ -57,12 +83,13 @@ final class Tables {
     }
   }
 
-  private static String migration(String product) {
+  private static String migration(Connection connection, String suffix) throws SQLException {
+    String product = connection.getMetaData().getDatabaseProductName();
     String file =
         switch (product.toLowerCase(Locale.ROOT)) {
-          case "postgresql" -> "postgresql.sql";
-          case "mariadb", "mysql" -> "mariadb.sql";
-          case "h2" -> "h2.sql";
+          case "postgresql" -> "postgresql" + suffix + ".sql";
+          case "mariadb", "mysql" -> "mariadb" + suffix + ".sql";
+          case "h2" -> "h2" + suffix + ".sql";
           default ->
               throw new IllegalStateException(
                   "there is no migration for " + product + ": adapt postgresql.sql of the artifact raftoral-transactions, and run it");

@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ConfigurationException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,29 @@ public interface TransactionScope {
    * @throws IllegalStateException if it is in none
    */
   Connection current();
+
+  /**
+   * Runs statements in the transaction that this thread is in. A framework that calls application hooks after its commit overrides this
+   * method, so that statements from such a hook are committed too.
+   *
+   * @throws IllegalStateException if this thread is not in a transaction
+   */
+  default <T extends @Nullable Object, E extends Exception> T join(TransactionBody<T, E> statements) throws SQLException, E {
+    Connection connection = current();
+    if (connection.getAutoCommit()) {
+      throw new IllegalStateException("the statements would commit alone: call setAutoCommit(false) on the connection first");
+    }
+    return statements.run(connection);
+  }
+
+  /**
+   * Returns a scope that begins its transactions at an isolation level of {@link Connection}.
+   *
+   * @throws ConfigurationException if this scope cannot set the level, which is the default
+   */
+  default TransactionScope withIsolation(int level) {
+    throw new ConfigurationException("the framework that begins these transactions also sets their isolation: give it there");
+  }
 
   /** Has something done as soon as the transaction that this thread is in has committed. */
   void afterCommit(Runnable action);

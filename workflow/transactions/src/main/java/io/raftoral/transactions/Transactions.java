@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
@@ -32,8 +33,9 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Needs the tables {@code raftoral_steps} and {@code raftoral_starts}, for which this artifact has a migration beside this class:
- * {@code postgresql.sql}, {@code mariadb.sql}, {@code h2.sql}.
+ * <p>Needs the tables {@code raftoral_steps} and {@code raftoral_starts}, for which this artifact has two migrations per database in this
+ * package: {@code postgresql.sql} and {@code postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
+ * commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
   /** How long a transaction that meets deadlocks or lost connections is run again, unless told otherwise. */
@@ -44,15 +46,20 @@ public final class Transactions extends WorkflowStarts {
 
   static final Logger LOG = LoggerFactory.getLogger(Transactions.class);
 
+  private static final int MAX_CLUSTER_NAME = 256;
+
+  /** The least time for which a cancellation or timeout waits for a commit, even with little patience for retries. */
+  private static final Duration MIN_COMMIT_GRACE = DEFAULT_PATIENCE;
+
   private final DataSource database;
   private final TransactionScope scope;
   private final Duration patience;
   private final int maxPayloadBytes;
   private final Envelopes envelopes;
-  private final Bell newStarts;
+  private final Outbox outbox;
 
-  private Transactions(DataSource database, TransactionScope scope, Duration patience, int maxPayloadBytes, Bell newStarts, Envelopes envelopes) {
-    this.newStarts = newStarts;
+  private Transactions(DataSource database, TransactionScope scope, Duration patience, int maxPayloadBytes, Outbox outbox, Envelopes envelopes) {
+    this.outbox = outbox;
     this.database = database;
     this.scope = scope;
     this.patience = patience;
@@ -67,18 +74,30 @@ public final class Transactions extends WorkflowStarts {
 
   /** Transactions that a framework begins and ends, on connections of this database. */
   public static Transactions of(DataSource database, TransactionScope scope) {
-    return new Transactions(database, scope, DEFAULT_PATIENCE, DEFAULT_MAX_PAYLOAD_BYTES, new Bell(), Envelopes.NONE);
+    return new Transactions(database, scope, DEFAULT_PATIENCE, DEFAULT_MAX_PAYLOAD_BYTES, new Outbox(ClusterIdentity.UNKNOWN), Envelopes.NONE);
   }
 
   /**
-   * Transactions of plain JDBC with an isolation level, such as {@link Connection#TRANSACTION_SERIALIZABLE}; otherwise they have that
-   * of the database's connections.
+   * Returns a copy whose transactions run at an isolation level, such as {@link Connection#TRANSACTION_SERIALIZABLE}. The default is the
+   * level of the database's connections.
+   *
+   * @throws ConfigurationException if a custom {@link TransactionScope} does not support this
    */
   public Transactions withIsolation(int level) {
-    if (!(scope instanceof DataSourceScope)) {
-      throw new ConfigurationException("the framework that begins these transactions also sets their isolation: give it there");
+    return new Transactions(database, scope.withIsolation(level), patience, maxPayloadBytes, outbox, envelopes);
+  }
+
+  /**
+   * Returns a copy whose workflow starts belong to the named cluster. Without this, the name is taken from the client passed to {@link
+   * #dispatch}, and any cluster that shares the table may take a start recorded before that call.
+   *
+   * @param name the cluster's name, of 1 to 256 characters
+   */
+  public Transactions withCluster(String name) {
+    if (name.isBlank() || name.length() > MAX_CLUSTER_NAME) {
+      throw new ConfigurationException("a cluster name must have 1 to " + MAX_CLUSTER_NAME + " characters, but is \"" + name + "\"");
     }
-    return new Transactions(database, new DataSourceScope(database, level), patience, maxPayloadBytes, newStarts, envelopes);
+    return new Transactions(database, scope, patience, maxPayloadBytes, new Outbox(new ClusterIdentity(name, "")), envelopes);
   }
 
   /** Transactions that are run again for so long after a deadlock, a serialization failure or a lost connection. */
@@ -86,17 +105,17 @@ public final class Transactions extends WorkflowStarts {
     if (changed.isNegative()) {
       throw new ConfigurationException("the patience of transactions cannot be negative, but is " + changed);
     }
-    return new Transactions(database, scope, changed, maxPayloadBytes, newStarts, envelopes);
+    return new Transactions(database, scope, changed, maxPayloadBytes, outbox, envelopes);
   }
 
   /** Transactions with another limit for outcomes and inputs; make it that of {@code NodeBuilder.maxPayloadBytes}. */
   public Transactions withMaxPayloadBytes(int changed) {
-    return new Transactions(database, scope, patience, changed, newStarts, envelopes);
+    return new Transactions(database, scope, patience, changed, outbox, envelopes);
   }
 
   /** Transactions that encrypt outcomes and inputs in their tables, as {@code NodeBuilder.valueCodec} does elsewhere. */
   public Transactions withValueCodec(ValueCodec codec) {
-    return new Transactions(database, scope, patience, maxPayloadBytes, newStarts, Envelopes.of(codec));
+    return new Transactions(database, scope, patience, maxPayloadBytes, outbox, Envelopes.of(codec));
   }
 
   /**
@@ -107,6 +126,9 @@ public final class Transactions extends WorkflowStarts {
    * <p>After a deadlock, a serialization failure or a lost connection the body is run again, for at most {@link #withPatience}. So it
    * should do nothing but read and write this database. Any other exception rolls back and reaches the caller; it is not recorded, and
    * the effect's next attempt runs the body again.
+   *
+   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the workflow waits for the commit. If the
+   * commit or an after-commit hook throws, this method checks by the key whether the transaction committed, and returns the outcome if so.
    *
    * @param type the outcome's class; {@code Void.class} for none
    * @throws IllegalStateException outside a side effect, in a second call of one effect, which would have the same key, or on a thread
@@ -151,11 +173,12 @@ public final class Transactions extends WorkflowStarts {
       boolean claiming = claims;
       claims = true;
       try {
-        return scope.inTransaction(
-            connection ->
-                claiming || !Tables.isPostgres(connection)
-                    ? claimed(connection, key, name, type, body)
-                    : unclaimed(connection, key, name, type, body));
+        return attempt(effect, claiming, key, name, type, body);
+      } catch (CommitResolution.InDoubt unknown) {
+        throw new TransactionFailedException(
+            "the transaction of " + name + " may have committed: its commit failed, and the database did not confirm the outcome within "
+                + patience + "; the effect's next attempt resolves it: " + unknown.getMessage(),
+            unknown.getCause());
       } catch (KnownKey known) {
         StepTable.Step step = find(key, name, again);
         if (step != null) {
@@ -179,6 +202,38 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
+  /** Runs one transaction of a step, and resolves its commit if that throws. */
+  private <T extends @Nullable Object, E extends Exception> T attempt(
+      EffectContext effect, boolean claiming, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
+    try (StepCommit commit = new StepCommit(effect, name, patience.compareTo(MIN_COMMIT_GRACE) > 0 ? patience : MIN_COMMIT_GRACE)) {
+      try {
+        T outcome =
+            scope.inTransaction(
+                connection ->
+                    claiming || !Dialects.isPostgres(connection)
+                        ? claimed(connection, commit, key, name, type, body)
+                        : unclaimed(connection, commit, key, name, type, body));
+        commit.succeeded();
+        return outcome;
+      } catch (Exception failed) {
+        StepTable.Step step = commit.hasBegun() ? CommitResolution.resolve(scope, key, patience) : null;
+        if (step == null) {
+          throw failed;
+        }
+        commit.succeeded();
+        if (!(failed instanceof KnownKey)) {
+          // An exception's message may quote values, which stay out of the log when they are encrypted.
+          LOG.warn(
+              "the transaction of {} has committed, although its commit or an after-commit hook threw {}",
+              name,
+              failed.getClass().getName(),
+              envelopes.equals(Envelopes.NONE) ? failed : null);
+        }
+        return recorded(step, name, type);
+      }
+    }
+  }
+
   private boolean isFinal(Exception failed, Patience again) {
     return !mayPass(failed) || !again.pause();
   }
@@ -194,9 +249,11 @@ public final class Transactions extends WorkflowStarts {
 
   /** Makes a step that has not begun before: its key is taken at its end, which saves two messages and a version of the row. */
   private <T extends @Nullable Object, E extends Exception> T unclaimed(
-      Connection connection, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
-    T outcome = body.run(BodyConnection.of(connection));
-    if (!StepTable.commit(connection, key, envelopes.seal(json("the outcome of " + name, type, outcome)))) {
+      Connection connection, StepCommit commit, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
+    T outcome = body.run(BodyConnection.ofStep(connection));
+    String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
+    commit.begin();
+    if (!StepTable.commit(connection, key, sealed)) {
       throw new KnownKey();
     }
     return outcome;
@@ -204,7 +261,7 @@ public final class Transactions extends WorkflowStarts {
 
   /** Takes the step's key first, and waits if somebody else has it. */
   private <T extends @Nullable Object, E extends Exception> T claimed(
-      Connection connection, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
+      Connection connection, StepCommit commit, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
     try {
       if (!StepTable.claim(connection, key)) {
         throw new KnownKey();
@@ -215,13 +272,14 @@ public final class Transactions extends WorkflowStarts {
       }
       throw refused;
     }
-    T outcome = body.run(BodyConnection.of(connection));
+    T outcome = body.run(BodyConnection.ofStep(connection));
     String json = json("the outcome of " + name, type, outcome);
     if (!StepTable.complete(connection, key, envelopes.seal(json))) {
       throw new IllegalStateException(
           "the transaction of " + name + " had ended before its body: the body went on after a deadlock, or ended it by a statement of"
               + " its own; what it did since is rolled back");
     }
+    commit.begin();
     return outcome;
   }
 
@@ -279,22 +337,27 @@ public final class Transactions extends WorkflowStarts {
    * Runs a body in a transaction, outside of side effects, such as in the handler of a request that stores an order and {@code
    * start(…)}s its workflow. Runs it once, whatever happens.
    *
-   * @throws TransactionFailedException if the database refuses it; after a lost connection it may have committed all the same
+   * @throws TransactionFailedException if the database refuses it, or has rolled it back after an error that the body caught; after a
+   *     lost connection it may have committed all the same
    */
   public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws E {
     try {
-      return scope.inTransaction(connection -> body.run(BodyConnection.of(connection)));
+      return scope.inTransaction(connection -> BodyConnection.runChecked(connection, body));
     } catch (SQLException failed) {
       throw explained("a transaction", failed);
     }
   }
 
-  /** Creates the tables if they are missing: for tests and first steps. Services with migrations have them there. */
+  /** Creates or upgrades the tables. Meant for tests and prototypes; a service normally runs the SQL files with its own migrations. */
   public void createTables() {
     try (Connection connection = database.getConnection()) {
-      Tables.create(connection);
-      if (!connection.getAutoCommit()) {
-        connection.commit();
+      // Probing for a missing table would abort an open PostgreSQL transaction.
+      boolean autoCommit = connection.getAutoCommit();
+      connection.setAutoCommit(true);
+      try {
+        Tables.create(connection);
+      } finally {
+        connection.setAutoCommit(autoCommit);
       }
     } catch (SQLException failed) {
       throw new TransactionFailedException("the tables for transactions cannot be created: " + failed.getMessage(), failed);
@@ -309,57 +372,66 @@ public final class Transactions extends WorkflowStarts {
     return new WorkflowStarts() {
       @Override
       void record(String type, String id, String input, StartOptions options) {
-        insert(connection, type, id, input, options);
-        newStarts.ring();
+        checked("the input of workflow \"" + id + "\"", input);
+        try {
+          if (connection.getAutoCommit()) {
+            throw new IllegalStateException(
+                "the start of workflow \"" + id + "\" would commit alone: call setAutoCommit(false) on its connection first");
+          }
+          StartTable.insert(connection, outbox, type, id, envelopes.seal(input), options, envelopes);
+        } catch (SQLException failed) {
+          throw explained("the start of workflow \"" + id + "\"", failed);
+        }
+        outbox.bell().ring();
       }
     };
   }
 
   @Override
   void record(String type, String id, String input, StartOptions options) {
-    insert(scope.current(), type, id, input, options);
-    scope.afterCommit(newStarts::ring);
-  }
-
-  private void insert(Connection connection, String type, String id, String input, StartOptions options) {
     checked("the input of workflow \"" + id + "\"", input);
     try {
-      if (connection.getAutoCommit()) {
-        throw new IllegalStateException(
-            "the start of workflow \"" + id + "\" would commit alone: call setAutoCommit(false) on its connection first");
-      }
-      StartTable.insert(connection, type, id, envelopes.seal(input), options, envelopes);
+      scope.<@Nullable Void, RuntimeException>join(
+          connection -> {
+            StartTable.insert(connection, outbox, type, id, envelopes.seal(input), options, envelopes);
+            return null;
+          });
     } catch (SQLException failed) {
       throw explained("the start of workflow \"" + id + "\"", failed);
     }
+    scope.afterCommit(outbox.wakeUp());
   }
 
   /**
    * Brings workflows that transactions have started to a cluster, from now on until the result is closed. Every node of a service does
    * this for all: each start is taken by one of them, and by another one if that dies.
    *
+   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster. Unless {@link #withCluster} was used, this
+   * call waits up to five seconds for the cluster's name.
+   *
    * @param client stays open when the result is closed
    */
   public StartDispatcher dispatch(RaftoralClient client) {
-    return new StartDispatcher(database, client, newStarts);
+    return new StartDispatcher(database, client, outbox);
   }
 
   /** Starts that the cluster has refused for good, the newest first, at most a thousand. */
   public List<FailedStart> failedStarts() {
-    return query("failed starts", StartTable::failed);
+    return query("failed starts", connection -> StartTable.failed(connection, outbox.visible(connection, outbox.cluster())));
   }
 
   /** Has failed starts of a workflow tried again, after their cause was removed; returns how many there are. */
   public int retryFailedStarts(String workflowId) {
-    int found = query("failed starts", connection -> StartTable.retry(connection, workflowId));
-    newStarts.ring();
+    int found =
+        query("failed starts", connection -> StartTable.retry(connection, outbox.visible(connection, outbox.cluster()), workflowId));
+    outbox.bell().ring();
     return found;
   }
 
   /**
    * Deletes recorded steps that nobody can ask for again, those of runs that ended before the oldest backup of the cluster that may
-   * still be restored, and at least an hour ago: a restored cluster asks again with the same keys. To be called now and then; asks the
-   * cluster for each run once.
+   * still be restored, and at least an hour ago: a restored cluster asks again with the same keys. Call it periodically.
+   * Steps of other clusters are kept, even if those have the same name.
    *
    * @param oldestBackup when it was taken; the present if there are no backups
    * @return how many were deleted

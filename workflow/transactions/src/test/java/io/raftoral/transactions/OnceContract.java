@@ -9,6 +9,7 @@ import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -272,7 +274,7 @@ abstract class OnceContract {
     for (Future<Receipt> each : receipts) {
       try {
         found.add(each.get());
-      } catch (java.util.concurrent.ExecutionException failed) {
+      } catch (ExecutionException failed) {
         assertThat(failed).hasRootCauseMessage("the first one fails");
         failures++;
       }
@@ -295,6 +297,94 @@ abstract class OnceContract {
     source.atNextCommit(FaultySource.Fault.REQUEST_LOST);
     assertThat(book(newKey())).isEqualTo(new Receipt("o-1 of body 2", 500));
     assertThat(payments()).isEqualTo(1);
+  }
+
+  @Test
+  void aLostCommitResponseIsResolvedEvenWithoutRetries() {
+    source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
+    Transactions noRetries = transactions.withPatience(Duration.ZERO);
+    assertThat(noRetries.step(effect(newKey()), Receipt.class, this::pay)).isEqualTo(new Receipt("o-1 of body 1", 500));
+    assertThat(payments()).isEqualTo(1);
+  }
+
+  @Test
+  void aCommitThatCannotBeResolvedIsReportedAsInDoubt() {
+    String key = newKey();
+    source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
+    assertThatThrownBy(
+            () ->
+                transactions.withPatience(Duration.ofMillis(50)).step(
+                    effect(key),
+                    Receipt.class,
+                    connection -> {
+                      source.nextAreDead(Integer.MAX_VALUE);
+                      return pay(connection);
+                    }))
+        .isInstanceOf(TransactionFailedException.class)
+        .hasMessageContaining("may have committed");
+    source.nextAreDead(0);
+    assertThat(book(key)).isEqualTo(new Receipt("o-1 of body 1", 500));
+  }
+
+  @Test
+  void anInterruptBeforeTheCommitRollsBack() {
+    Future<Receipt> step =
+        threads.submit(
+            () ->
+                transactions.<Receipt, RuntimeException>step(
+                    effect(newKey()),
+                    Receipt.class,
+                    connection -> {
+                      Receipt receipt = pay(connection);
+                      Thread.currentThread().interrupt();
+                      return receipt;
+                    }));
+    assertThatThrownBy(step::get).hasMessageContaining("interrupted before the commit");
+    assertThat(payments()).isZero();
+  }
+
+  @Test
+  void aStepCannotRaiseItsIsolationLevelFromTheBody() {
+    TransactionBody<Receipt, RuntimeException> serializable =
+        connection -> {
+          connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+          return pay(connection);
+        };
+    assertThatThrownBy(() -> transactions.step(effect(newKey()), Receipt.class, serializable)).hasMessageContaining("withIsolation");
+    transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE).step(effect(newKey()), Receipt.class, serializable);
+    assertThat(payments()).isEqualTo(1);
+  }
+
+  @Test
+  void aTransactionWhoseBodyCatchesADeadlockFails() throws Exception {
+    CyclicBarrier bothHaveOne = new CyclicBarrier(2);
+    List<Future<Receipt>> both = new ArrayList<>();
+    for (List<String> names : List.of(List.of("ann", "bob"), List.of("bob", "ann"))) {
+      TransactionBody<Receipt, Exception> body =
+          connection -> {
+            Receipt receipt = pay(connection);
+            Database.update(connection, "UPDATE accounts SET cents = 0 WHERE name = '" + names.getFirst() + "'");
+            bothHaveOne.await(10, TimeUnit.SECONDS);
+            try (PreparedStatement second = connection.prepareStatement("UPDATE accounts SET cents = 0 WHERE name = ?")) {
+              second.setString(1, names.getLast());
+              second.executeUpdate();
+            } catch (SQLException deadlock) {
+              return new Receipt("caught " + deadlock.getSQLState(), 0);
+            }
+            return receipt;
+          };
+      both.add(threads.submit(() -> transactions.inTransaction(body)));
+    }
+    int committed = 0;
+    for (Future<Receipt> each : both) {
+      try {
+        assertThat(each.get().order()).doesNotStartWith("caught 40");
+        committed++;
+      } catch (ExecutionException failed) {
+        assertThat(failed).hasCauseInstanceOf(TransactionFailedException.class).hasMessageContaining("nothing was committed");
+      }
+    }
+    assertThat(payments()).isEqualTo(committed);
   }
 
   @Test

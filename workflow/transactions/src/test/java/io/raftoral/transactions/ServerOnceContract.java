@@ -3,6 +3,7 @@ package io.raftoral.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,7 +21,7 @@ abstract class ServerOnceContract extends OnceContract {
 
   ServerOnceContract(DatabaseServer server) {
     this.server = server;
-    pool = server.pool(12);
+    pool = Pools.of(server, 12);
   }
 
   /** A statement that cuts a connection off, by the number that {@link #ownNumber} has found. */
@@ -92,7 +93,7 @@ abstract class ServerOnceContract extends OnceContract {
   void whoeverWaitsForAnotherNodeOutlastsTheTimeThatStatementsMayTake() throws Exception {
     Database administrator = new Database(pool);
     administrator.execute(timeLimit(100));
-    try (HikariDataSource limited = server.pool(2)) {
+    try (HikariDataSource limited = Pools.of(server, 2)) {
       waitsForAnotherNodeBeyondTimeouts(limited);
     } finally {
       administrator.execute(timeLimit(0));

@@ -1,6 +1,7 @@
 package io.raftoral.transactions;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.transport.testing.DatabaseServer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.TestInstance;
@@ -13,7 +14,7 @@ abstract class ServerStartsContract extends StartsContract {
 
   ServerStartsContract(DatabaseServer server) {
     this.server = server;
-    pool = server.pool(12);
+    pool = Pools.of(server, 12);
   }
 
   @Override

@@ -25,7 +25,7 @@ final class ShopNode {
 
   /** Takes its name, its address, all peers, a directory, and the URL and user of the database. */
   public static void main(String[] arguments) throws InterruptedException {
-    HikariDataSource pool = DatabaseServer.pool(arguments[4], arguments[5], 20);
+    HikariDataSource pool = Pools.of(arguments[4], arguments[5], 20);
     Transactions transactions = Transactions.of(pool);
     RaftoralNode node =
         Raftoral.node(arguments[0]).cluster("shop").listen(arguments[1]).peers(arguments[2]).dataDir(Path.of(arguments[3]))

@@ -1,6 +1,7 @@
 package io.raftoral.transactions;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
@@ -53,7 +54,7 @@ final class ShopStorm implements AutoCloseable {
   private final int orders;
   private final Path directory;
   private final DatabaseServer server = DatabaseServer.postgres();
-  private final HikariDataSource pool = server.pool(CUSTOMERS + 4);
+  private final HikariDataSource pool = Pools.of(server, CUSTOMERS + 4);
   private final Transactions transactions = Transactions.of(pool);
   private final List<String> addresses = Stream.generate(() -> "127.0.0.1:" + FreePorts.next()).limit(NODES).toList();
   private final Process[] nodes = new Process[NODES];

@@ -9,6 +9,7 @@ import io.raftoral.workflow.ValueCodec;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -18,6 +19,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 
@@ -39,14 +42,32 @@ public final class RaftoralTransactionsAutoConfiguration {
   @ConditionalOnMissingBean
   @ConditionalOnSingleCandidate(PlatformTransactionManager.class)
   Transactions raftoralTransactions(
-      DataSource database, PlatformTransactionManager manager, TransactionsProperties properties, ObjectProvider<ValueCodec> codec) {
-    Transactions plain = Transactions.of(SpringTransactionScope.target(database), new SpringTransactionScope(manager, database));
+      DataSource database,
+      PlatformTransactionManager manager,
+      TransactionsProperties properties,
+      ObjectProvider<ValueCodec> codec,
+      Environment environment) {
+    Transactions plain =
+        Transactions.of(SpringTransactionScope.target(database), new SpringTransactionScope(manager, database))
+            .withIsolation(properties.isolation().value());
+    // The application may record starts before the dispatcher has reached the cluster.
+    String configured = environment.getProperty("raftoral.cluster", "");
+    String cluster = configured.isBlank() ? environment.getProperty("spring.application.name", "") : configured;
+    if (!cluster.isBlank()) {
+      plain = plain.withCluster(cluster);
+    }
     ValueCodec encrypting = codec.getIfAvailable();
     Transactions transactions = encrypting == null ? plain : plain.withValueCodec(encrypting);
     if (properties.createTables()) {
       transactions.createTables();
     }
     return transactions;
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static IsolationCheck raftoralIsolationCheck() {
+    return new IsolationCheck();
   }
 
   /** Brings workflows to the cluster that transactions have started. */

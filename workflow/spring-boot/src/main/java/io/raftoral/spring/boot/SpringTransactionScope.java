@@ -1,19 +1,26 @@
 package io.raftoral.spring.boot;
 
 import io.raftoral.transactions.TransactionBody;
+import io.raftoral.transactions.TransactionFailedException;
 import io.raftoral.transactions.TransactionScope;
+import io.raftoral.transactions.jdbc.Dialects;
+import io.raftoral.workflow.ConfigurationException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.RecoverableDataAccessException;
 import org.springframework.dao.TransientDataAccessException;
+import org.springframework.dao.TransientDataAccessResourceException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -24,13 +31,31 @@ import org.springframework.transaction.support.TransactionTemplate;
  * SpringTransactionScope(manager, database))}.
  */
 public final class SpringTransactionScope implements TransactionScope {
-  private final TransactionTemplate template;
+  private final PlatformTransactionManager manager;
   private final DataSource database;
+  private final int isolation;
+
+  /** Null until a transaction with an isolation level needs to know. */
+  private volatile @Nullable Boolean postgres;
 
   /** Transactions that a manager begins on a data source, which has to be its own. */
   public SpringTransactionScope(PlatformTransactionManager manager, DataSource database) {
-    template = new TransactionTemplate(manager);
+    this(manager, database, TransactionDefinition.ISOLATION_DEFAULT);
+  }
+
+  private SpringTransactionScope(PlatformTransactionManager manager, DataSource database, int isolation) {
+    this.manager = manager;
     this.database = target(database);
+    this.isolation = isolation;
+    SpringCommitPhase.track(manager);
+  }
+
+  @Override
+  public TransactionScope withIsolation(int level) {
+    if (Arrays.stream(Isolation.values()).noneMatch(each -> each.value() == level)) {
+      throw new ConfigurationException("isolation level " + level + " is not supported: use a TRANSACTION_ constant of java.sql.Connection");
+    }
+    return new SpringTransactionScope(manager, database, level);
   }
 
   /** The data source by which transaction managers know a transaction's connection. */
@@ -45,11 +70,82 @@ public final class SpringTransactionScope implements TransactionScope {
           "this thread is in a transaction of Spring's already, which may still roll back: call this outside of @Transactional methods;"
               + " those that it calls take part");
     }
+    // Spring would set the level on the session, which PgBouncer shares with other clients.
+    boolean local = isolation != TransactionDefinition.ISOLATION_DEFAULT && isPostgres();
+    TransactionTemplate template = new TransactionTemplate(manager);
+    if (!local) {
+      template.setIsolationLevel(isolation);
+    }
     try {
-      return execute(status -> committable(status, body.run(current())));
+      return execute(
+          template,
+          status -> {
+            Connection connection = current();
+            if (local) {
+              Dialects.setLocalIsolation(connection, isolation);
+              TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(isolation);
+            }
+            Begun begun = new Begun(connection);
+            TransactionSynchronizationManager.registerSynchronization(begun);
+            T result = body.run(connection);
+            if (begun.rejected != null) {
+              throw begun.rejected;
+            }
+            return committable(status, result);
+          });
     } catch (Thrown thrown) {
       throw SpringTransactionScope.<E>sneaked(thrown.getCause());
     }
+  }
+
+  private boolean isPostgres() throws SQLException {
+    Boolean known = postgres;
+    if (known == null) {
+      try (Connection connection = database.getConnection()) {
+        known = Dialects.isPostgres(connection);
+      }
+      postgres = known;
+    }
+    return known;
+  }
+
+  /** Marks a transaction that this class has begun. Spring suspends the mark while a method runs in another transaction. */
+  private static final class Begun implements TransactionSynchronization {
+    private final Connection connection;
+
+    /** Fails the transaction even if the body catches it. */
+    private @Nullable ConfigurationException rejected;
+
+    Begun(Connection connection) {
+      this.connection = connection;
+    }
+  }
+
+  /** Throws if {@code method} has joined a transaction of this class whose isolation level is lower than {@code level}. */
+  static void requireIsolation(int level, String method) {
+    Begun begun = synchronization(Begun.class);
+    if (begun == null || SpringCommitPhase.hasEnded()) {
+      return;
+    }
+    int actual;
+    try {
+      actual = begun.connection.getTransactionIsolation();
+    } catch (SQLException failed) {
+      throw new TransactionFailedException("the isolation level for " + method + " cannot be checked: " + failed.getMessage(), failed);
+    }
+    if (actual < level) {
+      begun.rejected =
+          new ConfigurationException(
+              method + " requires isolation level " + Dialects.isolationName(level) + ", but joins a transaction at "
+                  + Dialects.isolationName(actual) + ": use Transactions.withIsolation(…) or set raftoral.transactions.isolation");
+      throw begun.rejected;
+    }
+  }
+
+  private static <S extends TransactionSynchronization> @Nullable S synchronization(Class<S> type) {
+    return TransactionSynchronizationManager.isSynchronizationActive()
+        ? TransactionSynchronizationManager.getSynchronizations().stream().filter(type::isInstance).map(type::cast).findFirst().orElse(null)
+        : null;
   }
 
   /** A callback that may throw anything. */
@@ -58,7 +154,7 @@ public final class SpringTransactionScope implements TransactionScope {
   }
 
   @SuppressWarnings("NullAway") // returns what the body does
-  private <T extends @Nullable Object> T execute(Callback<T> callback) {
+  private static <T extends @Nullable Object> T execute(TransactionTemplate template, Callback<T> callback) {
     return template.execute(
         status -> {
           try {
@@ -117,18 +213,55 @@ public final class SpringTransactionScope implements TransactionScope {
   }
 
   @Override
+  public <T extends @Nullable Object, E extends Exception> T join(TransactionBody<T, E> statements) throws SQLException, E {
+    Connection connection = current();
+    if (SpringCommitPhase.hasEnded()) {
+      T result = statements.run(connection);
+      if (!connection.getAutoCommit()) {
+        Dialects.checkNotAborted(connection);
+        connection.commit();
+      }
+      return result;
+    }
+    // Equal instances are registered once.
+    TransactionSynchronizationManager.registerSynchronization(new AbortCheck(connection));
+    return TransactionScope.super.join(statements);
+  }
+
+  /** Fails the commit of a transaction that the database would silently roll back. */
+  private record AbortCheck(Connection connection) implements TransactionSynchronization {
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      try {
+        Dialects.checkNotAborted(connection);
+      } catch (SQLException failed) {
+        throw new TransactionFailedException("a transaction that starts a workflow has failed: " + failed.getMessage(), failed);
+      }
+    }
+  }
+
+  @Override
   public void afterCommit(Runnable action) {
-    TransactionSynchronizationManager.registerSynchronization(
-        new TransactionSynchronization() {
-          @Override
-          public void afterCommit() {
-            action.run();
-          }
-        });
+    if (TransactionSynchronizationManager.isActualTransactionActive() && SpringCommitPhase.hasEnded()) {
+      action.run();
+    } else {
+      TransactionSynchronizationManager.registerSynchronization(new AfterCommit(action));
+    }
+  }
+
+  private record AfterCommit(Runnable action) implements TransactionSynchronization {
+    @Override
+    public void afterCommit() {
+      action.run();
+    }
   }
 
   @Override
   public boolean mayPass(Throwable failure) {
+    // Spring derives this class from the driver's, which MariaDB also uses for permanent errors. The SQL state decides instead.
+    if (failure instanceof TransientDataAccessResourceException && failure.getCause() instanceof SQLException) {
+      return false;
+    }
     return failure instanceof TransientDataAccessException || failure instanceof RecoverableDataAccessException;
   }
 }

@@ -1,13 +1,11 @@
-package io.raftoral.transactions;
+package io.raftoral.transport.testing;
 
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import com.zaxxer.hikari.HikariConfig;
-import com.zaxxer.hikari.HikariDataSource;
-import io.raftoral.transport.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -27,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * A real server with an empty database, in a directory of its own on a free port of this machine, as an unprivileged user. It can be
  * killed and started anew. Tests that need one are skipped where its programs are missing; {@code .ci/run} installs them.
  */
-final class DatabaseServer implements AutoCloseable {
+public final class DatabaseServer implements AutoCloseable {
   private static final int NOBODY = 65_534;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -48,7 +46,7 @@ final class DatabaseServer implements AutoCloseable {
     start();
   }
 
-  static DatabaseServer postgres() {
+  public static DatabaseServer postgres() {
     return create(
         (directory, port) -> {
           run(directory, program("initdb"), "-D", directory + "/data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "-N");
@@ -64,7 +62,7 @@ final class DatabaseServer implements AutoCloseable {
         });
   }
 
-  static DatabaseServer mariaDb() {
+  public static DatabaseServer mariaDb() {
     return create(
         (directory, port) -> {
           String data = "--datadir=" + directory + "/data";
@@ -78,6 +76,39 @@ final class DatabaseServer implements AutoCloseable {
                   "--bind-address=127.0.0.1",
                   "--socket=" + directory + "/socket",
                   "--max-connections=200"));
+        });
+  }
+
+  /** PgBouncer in front of this PostgreSQL server, in transaction mode: consecutive transactions of a client use different sessions. */
+  public DatabaseServer pgBouncer(int sessions) {
+    String program = program("pgbouncer");
+    int target = URI.create(url.substring("jdbc:".length())).getPort();
+    return create(
+        (home, port) -> {
+          Path config = home.resolve("pgbouncer.ini");
+          try {
+            Files.writeString(
+                config,
+                """
+                [databases]
+                postgres = host=127.0.0.1 port=%d user=postgres
+                [pgbouncer]
+                listen_addr = 127.0.0.1
+                listen_port = %d
+                unix_socket_dir =
+                auth_type = any
+                pool_mode = transaction
+                default_pool_size = %d
+                server_round_robin = 1
+                ignore_startup_parameters = extra_float_digits
+                """
+                    .formatted(target, port, sessions));
+          } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+          }
+          // PgBouncer before 1.21 does not support named prepared statements in transaction mode.
+          return new DatabaseServer(
+              home, "jdbc:postgresql://127.0.0.1:" + port + "/postgres?prepareThreshold=0", user, List.of(program, config.toString()));
         });
   }
 
@@ -144,7 +175,7 @@ final class DatabaseServer implements AutoCloseable {
   }
 
   /** Starts the server, which will answer in a while. */
-  void launch() {
+  public void launch() {
     try {
       process = launch(directory, command);
     } catch (IOException failed) {
@@ -153,7 +184,7 @@ final class DatabaseServer implements AutoCloseable {
   }
 
   /** Starts the server, and waits until it answers. */
-  void start() {
+  public void start() {
     launch();
     Process started = Objects.requireNonNull(process);
     Awaitility.await()
@@ -176,7 +207,7 @@ final class DatabaseServer implements AutoCloseable {
   }
 
   /** Kills the server as a power failure would, with all of its connections. */
-  void kill() {
+  public void kill() {
     Process running = process;
     if (running != null) {
       // PostgreSQL has a process for each connection, which would hold the shared memory.
@@ -188,27 +219,11 @@ final class DatabaseServer implements AutoCloseable {
     }
   }
 
-  /** A pool of connections, which does not wait for long when there are none. */
-  HikariDataSource pool(int size) {
-    return pool(url, user, size);
-  }
-
-  static HikariDataSource pool(String url, String user, int size) {
-    HikariConfig config = new HikariConfig();
-    config.setJdbcUrl(url);
-    config.setUsername(user);
-    config.setPassword("");
-    config.setMaximumPoolSize(size);
-    config.setConnectionTimeout(2_000);
-    config.setInitializationFailTimeout(-1);
-    return new HikariDataSource(config);
-  }
-
-  String url() {
+  public String url() {
     return url;
   }
 
-  String user() {
+  public String user() {
     return user;
   }
 

@@ -1,0 +1,95 @@
+package io.raftoral.transactions;
+
+import io.raftoral.workflow.ClusterStatus;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * The state that the writers and dispatchers of one {@link Transactions} object share: the cluster that new starts belong to, and
+ * whether the table can record it. See decision 0038.
+ */
+final class Outbox {
+  /** A SQL condition on {@code raftoral_starts} with its parameters. */
+  record Filter(String sql, List<String> parameters) {
+    static final Filter ALL = new Filter("1 = 1", List.of());
+
+    /** Binds the parameters, beginning at index {@code first}. */
+    void bind(PreparedStatement statement, int first) throws SQLException {
+      for (int i = 0; i < parameters.size(); i++) {
+        statement.setString(first + i, parameters.get(i));
+      }
+    }
+  }
+
+  private final Bell bell = new Bell();
+  private final Runnable wakeUp = bell::ring;
+  private final ClusterIdentity configured;
+  private volatile ClusterIdentity cluster;
+  private volatile boolean migrated;
+
+  Outbox(ClusterIdentity configured) {
+    this.configured = configured;
+    cluster = configured;
+  }
+
+  /** Wakes dispatchers after a commit. */
+  Bell bell() {
+    return bell;
+  }
+
+  /** Rings the bell. Always the same object, so that a scope can run it once for a transaction with many starts. */
+  Runnable wakeUp() {
+    return wakeUp;
+  }
+
+  /** What is known about the cluster without asking it. */
+  ClusterIdentity configured() {
+    return configured;
+  }
+
+  /** The cluster that new starts belong to. */
+  ClusterIdentity cluster() {
+    return cluster;
+  }
+
+  /** Assigns new starts to the cluster that a dispatcher has reached, and returns its identity. A configured name takes precedence. */
+  synchronized ClusterIdentity bind(ClusterStatus status) {
+    ClusterIdentity found = new ClusterIdentity(configured.name().isEmpty() ? status.cluster() : configured.name(), status.clusterId());
+    if (!cluster.name().isEmpty() && !cluster.name().equals(found.name())) {
+      Transactions.LOG.warn(
+          "new workflow starts now go to cluster {} instead of {}: use a separate Transactions.withCluster(…) for each cluster",
+          found.name(),
+          cluster.name());
+    }
+    cluster = found;
+    return found;
+  }
+
+  /** Whether the table has the cluster columns. Checks again while they are missing, so that the migration needs no restart. */
+  boolean isMigrated(Connection connection) throws SQLException {
+    if (!migrated && Tables.hasClusterColumns(connection)) {
+      migrated = true;
+    }
+    return migrated;
+  }
+
+  /** The rows that certainly may be sent to {@code target}: its own, and those without a cluster. */
+  Filter dispatchable(Connection connection, ClusterIdentity target) throws SQLException {
+    return isMigrated(connection)
+        ? new Filter(
+            "(cluster_name IS NULL OR cluster_name = ? AND (cluster_id IS NULL OR cluster_id = ?))", List.of(target.name(), target.id()))
+        : Filter.ALL;
+  }
+
+  /** The rows that are not known to belong to a cluster other than {@code target}. */
+  Filter visible(Connection connection, ClusterIdentity target) throws SQLException {
+    if (target.name().isEmpty() || !isMigrated(connection)) {
+      return Filter.ALL;
+    }
+    return target.id().isEmpty()
+        ? new Filter("(cluster_name IS NULL OR cluster_name = ?)", List.of(target.name()))
+        : dispatchable(connection, target);
+  }
+}

@@ -1,0 +1,138 @@
+package io.raftoral.transactions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.transport.testing.DatabaseServer;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** In transaction mode, PgBouncer shares sessions between clients, so nothing may be set on a session. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PostgresPgBouncerTest {
+  private static final int SESSIONS = 4;
+
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  private HikariDataSource pool;
+  private Database database;
+  private Transactions transactions;
+
+  @BeforeAll
+  void startServers() {
+    DatabaseServer postgres = closedLater(DatabaseServer.postgres());
+    try (HikariDataSource direct = Pools.of(postgres, 1)) {
+      // Neither the dispatcher's level nor that of the steps, so that either would show if it leaked.
+      new Database(direct).execute("ALTER ROLE postgres SET default_transaction_isolation = 'repeatable read'");
+    }
+    pool = closedLater(Pools.of(closedLater(postgres.pgBouncer(SESSIONS)), 10));
+    database = new Database(pool);
+    transactions = Transactions.of(pool);
+    transactions.createTables();
+  }
+
+  private <R extends AutoCloseable> R closedLater(R resource) {
+    resources.addFirst(resource);
+    return resource;
+  }
+
+  @AfterAll
+  void stopServers() throws Exception {
+    for (AutoCloseable each : resources) {
+      each.close();
+    }
+  }
+
+  /** Holds all server sessions at once, and checks that none has a setting of its own. */
+  private void assertNoSessionState() throws SQLException {
+    List<Connection> held = new ArrayList<>();
+    try {
+      for (int i = 0; i < SESSIONS; i++) {
+        Connection connection = pool.getConnection();
+        held.add(connection);
+        connection.setAutoCommit(false);
+        assertThat(Database.read(connection, "SELECT count(*) FROM pg_settings WHERE source = 'session' AND name LIKE 'default_transaction%'"))
+            .isZero();
+        assertThat(connection.getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
+      }
+    } finally {
+      for (Connection each : held) {
+        each.close();
+      }
+    }
+  }
+
+  @Test
+  void serializableStepsLoseNoIncrement() throws Exception {
+    database.execute("CREATE TABLE counter (n int)", "INSERT INTO counter VALUES (0)");
+    Transactions strict = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    List<Future<Integer>> levels = new ArrayList<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(8)) {
+      for (int i = 0; i < 100; i++) {
+        var effect = OnceContract.effect("shop/counter/1/" + i, i % 2 == 0);
+        levels.add(
+            threads.submit(
+                () ->
+                    strict.<Integer, RuntimeException>step(
+                        effect,
+                        Integer.class,
+                        connection -> {
+                          Database.update(connection, "UPDATE counter SET n = " + (Database.read(connection, "SELECT n FROM counter") + 1));
+                          return connection.getTransactionIsolation();
+                        })));
+      }
+    }
+    for (Future<Integer> each : levels) {
+      assertThat(each.get()).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
+    }
+    assertThat(database.number("SELECT n FROM counter")).isEqualTo(100);
+    assertNoSessionState();
+  }
+
+  @Test
+  void aBodyRaisesTheIsolationOfItsOwnTransactionOnly() throws SQLException {
+    int level =
+        transactions.<Integer, RuntimeException>inTransaction(
+            connection -> {
+              connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+              return connection.getTransactionIsolation();
+            });
+    assertThat(level).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
+    assertNoSessionState();
+  }
+
+  @Test
+  void aDispatcherStartsWorkflowsAndLeavesTheApplicationsIsolationAlone(@TempDir Path directory) throws SQLException {
+    WorkflowType<Integer, Integer> echo = WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
+    AtomicInteger polls = new AtomicInteger();
+    try (RaftoralNode node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(echo).start();
+        StartDispatcher _ = Transactions.of(new FaultySource(pool, polls::incrementAndGet)).dispatch(node.client())) {
+      transactions.inTransaction(
+          connection -> {
+            transactions.start(echo, "bounced", 7);
+            return 0;
+          });
+      await().atMost(Duration.ofSeconds(60)).until(() -> polls.get() > 5 && database.number("SELECT count(*) FROM raftoral_starts") == 0);
+      assertThat(node.client().handle("bounced", Integer.class).result()).isEqualTo(7);
+      assertNoSessionState();
+    }
+  }
+}
