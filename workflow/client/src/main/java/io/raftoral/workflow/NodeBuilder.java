@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * machine.
  */
 public final class NodeBuilder {
+  private static final Duration MAX_RETENTION = Duration.ofDays(365_000);
+
   private final String name;
   private final List<WorkflowType<?, ?>> types = new ArrayList<>();
   private String cluster = "raftoral";
@@ -44,6 +47,7 @@ public final class NodeBuilder {
   private long logBytes = 64 << 20;
   private LogStoreType logStore = LogStoreType.SEGMENTS;
   private @Nullable Duration retention;
+  private final List<NodeSettings.RetentionRule> retentionRules = new ArrayList<>();
   private Owners owners = Owners.LEADER;
   private final Set<String> labels = new TreeSet<>();
   private NodeListener listener = NodeListener.NONE;
@@ -221,6 +225,15 @@ public final class NodeBuilder {
   }
 
   /**
+   * Sets the heap budget of the search index; at least 1 MiB. Above it the index omits the runs that finished first, and search results say so
+   * ({@link RunMatches.IndexState}). Default: an eighth of the maximum heap.
+   */
+  public NodeBuilder maxIndexBytes(long bytes) {
+    limits = limits.withMaxIndexBytes(bytes);
+    return this;
+  }
+
+  /**
    * Sets how many starts this node processes at once, and as many signals, updates and cancellations; 1 to a million. Beyond
    * it they are refused with {@link RefusedException.Code#OVERLOADED}. Default: 10 000.
    */
@@ -297,15 +310,43 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how long runs are kept after their end; at least one second. Then their ids are free, and a repeated start begins
-   * another run. The same on every node. Default: for ever.
+   * Sets how long finished runs are kept; at least one second. After that the workflow ID can be reused, and a repeated start begins another
+   * run. Use the same retention settings on every node: the leader's apply. Default: forever.
    */
   public NodeBuilder retention(Duration time) {
+    retention = checkRetention(time);
+    return this;
+  }
+
+  /** Sets how long runs with this final status are kept, unless a rule names their workflow type. */
+  public NodeBuilder retention(RunStatus status, Duration time) {
+    return addRetentionRule(null, Objects.requireNonNull(status, "status"), time);
+  }
+
+  /** Sets how long finished runs of this workflow type are kept, unless a rule names both their type and their status. */
+  public NodeBuilder retention(String type, Duration time) {
+    return addRetentionRule(Objects.requireNonNull(type, "type"), null, time);
+  }
+
+  /** Sets how long runs of this workflow type with this final status are kept. */
+  public NodeBuilder retention(String type, RunStatus status, Duration time) {
+    return addRetentionRule(Objects.requireNonNull(type, "type"), Objects.requireNonNull(status, "status"), time);
+  }
+
+  private NodeBuilder addRetentionRule(@Nullable String type, @Nullable RunStatus status, Duration time) {
+    if (status != null && !status.ended()) {
+      throw new ConfigurationException("retention applies to finished runs, not to status " + status + "; use a run timeout to end open runs");
+    }
+    retentionRules.add(new NodeSettings.RetentionRule(type, status, checkRetention(time)));
+    return this;
+  }
+
+  private static Duration checkRetention(Duration time) {
     if (time.compareTo(Duration.ofSeconds(1)) < 0) {
       throw new ConfigurationException("retention must be at least one second, but is " + time);
     }
-    retention = time;
-    return this;
+    // ChronoUnit.FOREVER does not fit in milliseconds.
+    return time.compareTo(MAX_RETENTION) > 0 ? MAX_RETENTION : time;
   }
 
   /** Registers a workflow. Every node of a cluster needs the same ones. */
@@ -468,6 +509,7 @@ public final class NodeBuilder {
             logBytes,
             logStore,
             retention,
+            retentionRules,
             owners,
             labels,
             types,

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param logBytes see {@code NodeBuilder.logBytes}
  * @param logStore how the log is kept
  * @param retention how long runs that are over are kept, null for ever
+ * @param retentionRules exceptions to {@code retention}
  * @param owners which nodes act for workflows
  * @param labels what some workflows need of a node, and this one has
  * @param interceptors of workflow code and side effects, the first one outermost
@@ -55,6 +56,7 @@ public record NodeSettings(
     long logBytes,
     LogStoreType logStore,
     @Nullable Duration retention,
+    List<RetentionRule> retentionRules,
     Owners owners,
     Set<String> labels,
     List<WorkflowType<?, ?>> types,
@@ -84,10 +86,22 @@ public record NodeSettings(
   /** A smaller budget would reject starts after a few hundred runs. */
   private static final long MIN_RUN_MEMORY_BYTES = 1 << 20;
 
+  /** A smaller search index would hold only a few thousand runs. */
+  private static final long MIN_INDEX_BYTES = 1 << 20;
+
+  /**
+   * The retention period of some finished runs.
+   *
+   * @param type their workflow type, null for any
+   * @param status their final status, null for any
+   */
+  public record RetentionRule(@Nullable String type, @Nullable RunStatus status, Duration period) {}
+
   /** Copies and checks. */
   public NodeSettings {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     join = List.copyOf(join);
+    retentionRules = List.copyOf(retentionRules);
     labels = Set.copyOf(labels);
     types = List.copyOf(types);
     interceptors = List.copyOf(interceptors);
@@ -109,6 +123,9 @@ public record NodeSettings(
     checkRange("maxOutstandingStarts", limits.maxOutstandingStarts(), 1, 1_000_000);
     if (limits.maxRunMemoryBytes() < MIN_RUN_MEMORY_BYTES) {
       throw new ConfigurationException("maxRunMemoryBytes must be at least " + MIN_RUN_MEMORY_BYTES + ", but is " + limits.maxRunMemoryBytes());
+    }
+    if (limits.maxIndexBytes() < MIN_INDEX_BYTES) {
+      throw new ConfigurationException("maxIndexBytes must be at least " + MIN_INDEX_BYTES + ", but is " + limits.maxIndexBytes());
     }
     if (logBytes < MIN_LOG_BYTES) {
       throw new ConfigurationException("logBytes must be at least " + MIN_LOG_BYTES + ", but is " + logBytes);

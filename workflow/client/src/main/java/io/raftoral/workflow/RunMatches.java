@@ -1,9 +1,11 @@
 package io.raftoral.workflow;
 
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A page of runs that were found.
@@ -60,12 +62,20 @@ public record RunMatches(
   public record FailureCount(String failure, long runs) {}
 
   /**
-   * The index of runs on one node. While it is built, runs are missing.
+   * The search index of the node that answered. Runs are missing from it while it is being built, and when they exceed {@link
+   * NodeBuilder#maxIndexBytes}. {@link RaftoralClient#list} and {@link RaftoralClient#describe(String)} do not use it, and find every run.
    *
-   * @param complete whether it has all runs
-   * @param runs how many it has
+   * @param complete whether the index has every run that could be part of this answer
+   * @param runs how many runs it has
+   * @param omitted about how many runs it leaves out to stay within its budget; 0 if none of them could be part of this answer
+   * @param completeSince it has every run that started at or after this time; null if {@code omitted} is 0
    */
-  public record IndexState(boolean complete, long runs) {}
+  public record IndexState(boolean complete, long runs, long omitted, @Nullable Instant completeSince) {
+    /** Creates the state of an index that is within its budget. */
+    public IndexState(boolean complete, long runs) {
+      this(complete, runs, 0, null);
+    }
+  }
 
   /** Copies {@code matches}. */
   public RunMatches {

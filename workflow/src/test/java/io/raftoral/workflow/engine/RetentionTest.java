@@ -3,10 +3,13 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.NodeSettings.RetentionRule;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.run.RetentionPolicy;
 import io.raftoral.workflow.wire.Answer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,6 +92,83 @@ class RetentionTest {
     }
     assertThat(left).containsExactly(100L, 84L, 68L, 52L, 36L, 20L, 4L, 0L);
     alike(three);
+  }
+
+  @Test
+  void deletionKeepsUpWithRunsThatFinishFasterThanItsBaseRate() {
+    TestCluster one = program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));
+    one.elect(1);
+    one.settle();
+    // 8,000 runs per second, where the base rate is 3,200.
+    for (int round = 0; round < 250; round++) {
+      for (int i = 0; i < 80; i++) {
+        one.submit("program", round + "-" + i, "\"a\"");
+      }
+      one.advance(10);
+    }
+
+    assertThat(one.engine(1).status().endedRuns()).as("one retention period's worth, and one pause between passes").isBetween(7_000L, 10_000L);
+  }
+
+  @Test
+  void theMostSpecificRuleDecidesHowLongARunIsKept() {
+    List<RetentionRule> rules =
+        List.of(
+            new RetentionRule("audit", RunStatus.FAILED, Duration.ofMillis(7 * RETENTION_MS)),
+            new RetentionRule("audit", null, Duration.ofMillis(5 * RETENTION_MS)),
+            new RetentionRule(null, RunStatus.FAILED, Duration.ofMillis(3 * RETENTION_MS)));
+    TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(RETENTION_MS, rules));
+
+    three.advance(2 * RETENTION_MS);
+    assertThat(ids(three)).containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
+    three.advance(2 * RETENTION_MS);
+    assertThat(ids(three)).containsExactlyInAnyOrder("audit completed", "audit failed");
+    three.advance(2 * RETENTION_MS);
+    assertThat(ids(three)).containsExactly("audit failed");
+    three.advance(2 * RETENTION_MS);
+    assertThat(ids(three)).isEmpty();
+    alike(three);
+  }
+
+  @Test
+  void withoutADefaultRunsThatNoRuleMatchesAreKept() {
+    List<RetentionRule> rules = List.of(new RetentionRule("order", RunStatus.COMPLETED, Duration.ofMillis(RETENTION_MS)));
+    TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(EngineConfig.KEEP, rules));
+
+    three.advance(10 * RETENTION_MS);
+
+    assertThat(ids(three)).containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
+    alike(three);
+  }
+
+  private static TestCluster withCompletedAndFailedRuns(RetentionPolicy policy) {
+    TestCluster three = TestCluster.of(3, config -> config.withRetention(policy), failingOnRequest("order"), failingOnRequest("audit"));
+    three.elect(1);
+    three.settle();
+    for (String type : List.of("order", "audit")) {
+      three.submit(type, type + " completed", "false");
+      three.submit(type, type + " failed", "true");
+    }
+    three.settle();
+    return three;
+  }
+
+  private static WorkflowType<Boolean, String> failingOnRequest(String name) {
+    return WorkflowType.of(
+        name,
+        1,
+        Boolean.class,
+        String.class,
+        (context, fails) -> {
+          if (fails) {
+            throw new IllegalStateException("as requested");
+          }
+          return "done";
+        });
+  }
+
+  private static List<String> ids(TestCluster cluster) {
+    return cluster.engine(2).views().list(RunFilter.ALL).runs().stream().map(RunSummary::workflowId).toList();
   }
 
   @Test

@@ -21,7 +21,7 @@ import java.util.Set;
  * @param flushBytes the state is made durable after so many bytes of applied commands
  * @param sleep when a run that waits gives its threads up
  * @param stuckAfterMs a thread that is in workflow code for so long without asking the engine for anything is reported
- * @param retentionMs how long runs that are over are kept, {@link #KEEP} for ever
+ * @param retention how long finished runs are kept
  * @param format the newest {@link Format} that this node announces
  * @param interceptors of workflow code and side effects, the first one outermost
  * @param sharing this process's part in acting for workflows
@@ -38,7 +38,7 @@ public record EngineConfig(
     long flushBytes,
     Sleep sleep,
     long stuckAfterMs,
-    long retentionMs,
+    RetentionPolicy retention,
     int format,
     List<WorkflowInterceptor> interceptors,
     Sharing sharing,
@@ -87,47 +87,52 @@ public record EngineConfig(
   /** The usual settings. */
   public static EngineConfig of(String cluster, String node, long group) {
     return new EngineConfig(
-        cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, KEEP, Format.NEWEST,
+        cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, RetentionPolicy.KEEP_ALL, Format.NEWEST,
         List.of(), Sharing.LEADER, 0, Envelopes.NONE, BUSY_EFFECTS);
   }
 
   /** The same with other limits. */
   public EngineConfig withLimits(RunLimits changed) {
     return new EngineConfig(
-        cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another margin. */
   public EngineConfig withLeaseMarginMs(long changed) {
     return new EngineConfig(
-        cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another distance between flushes. */
   public EngineConfig withFlushBytes(long changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with other rules for runs that wait. */
   public EngineConfig withSleep(Sleep changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another time after which a thread is reported as stuck. */
   public EngineConfig withStuckAfterMs(long changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another time for which runs that are over are kept; {@link #KEEP} for ever. */
   public EngineConfig withRetentionMs(long changed) {
+    return withRetention(new RetentionPolicy(changed, retention.rules()));
+  }
+
+  /** The same with another retention policy. */
+  public EngineConfig withRetention(RetentionPolicy changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, changed, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
@@ -136,28 +141,28 @@ public record EngineConfig(
   /** The same, but announcing an older format, as an older release does. */
   public EngineConfig withFormat(int changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, changed,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, changed,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with other interceptors. */
   public EngineConfig withInterceptors(List<WorkflowInterceptor> changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         changed, sharing, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with another part in acting for workflows. */
   public EngineConfig withSharing(Sharing changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, changed, shadowLagMs, envelopes, busyEffects);
   }
 
   /** The same with shadows that may lag behind their journals for longer, or not. */
   public EngineConfig withShadowLagMs(int changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, changed, envelopes, busyEffects);
   }
 
@@ -167,21 +172,21 @@ public record EngineConfig(
       Discreet.tell(interceptors);
     }
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, changed, busyEffects);
   }
 
   /** The same, passing places of queues on from another load on. */
   public EngineConfig withBusyEffects(int changed) {
     return new EngineConfig(
-        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, changed);
   }
 
   /** The same for another node. */
   public EngineConfig withNode(String changed) {
     return new EngineConfig(
-        cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retentionMs, format,
+        cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, busyEffects);
   }
 }

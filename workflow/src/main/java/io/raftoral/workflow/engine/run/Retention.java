@@ -2,108 +2,165 @@ package io.raftoral.workflow.engine.run;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.engine.state.Command;
-import io.raftoral.workflow.engine.state.DueIndex;
+import io.raftoral.workflow.engine.state.ExpiryScan;
 import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Removes runs that are over for long enough. The active node looks for them now and then and proposes to forget them,
- * a slice at a time; every node removes the same ones at the same place of the log.
+ * Deletes finished runs whose retention period has passed. The leader scans for them and proposes their deletion in batches, so every node
+ * deletes the same runs at the same position of the log.
  *
- * <p>Such runs have long left every cache. So a slice is announced with the one before it, and each node reads it in the
- * background: when it is applied, nothing waits for the disk.
+ * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a low base rate, and earns credit on top of
+ * it: for every run that finishes, it may examine two more. Deletion thus outpaces any rate at which the cluster finishes runs, and slows
+ * down with the applier when that is the bottleneck.
+ *
+ * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next batch, which followers read in the
+ * background, so that the apply thread does not wait for the disk.
  */
 final class Retention {
-  /**
-   * How many runs one command removes at most, and one look sees. Each takes 0.1 to 0.3 ms, for which all other workflows wait.
-   */
-  static final int SLICE = 16;
+  /** The size of a batch without credit. */
+  private static final int BASE_BATCH = 16;
 
-  /**
-   * How soon after a slice the next one follows, in milliseconds; later if this node took longer than that to find it,
-   * since the others have to read as much.
-   */
-  static final long AGAIN_MS = 5;
+  /** The size of a batch with credit. All workflows wait while one is applied. */
+  private static final int MAX_BATCH = 512;
 
-  /** How often runs are looked for otherwise, at most. */
-  static final long MAX_CHECK_MS = 60_000;
+  private static final int CREDIT_PER_RUN = 2;
+
+  /** With this much credit the next pass starts early, so that a busy cluster deletes in small bursts. */
+  private static final int CREDIT_FOR_PASS = 16_384;
+
+  /** The pause between batches without credit. It is longer if the scan took longer, since followers must read as much. */
+  private static final long BATCH_PAUSE_MS = 5;
+
+  private static final long MIN_PASS_PAUSE_MS = 100;
+  private static final long MAX_PASS_PAUSE_MS = 60_000;
 
   private static final Logger LOG = QueuedLog.of(Retention.class);
-  private static final long MIN_CHECK_MS = 100;
+
   private final RunServices services;
-  private final long retentionMs;
-
-  /** Where the next look begins. Confined to the one look that is under way. */
-  private byte[] place = {};
-
-  /** What was announced and is removed next. Confined to the one look that is under way. */
-  private List<Command.Ref> announced = List.of();
+  private final RetentionPolicy policy;
 
   Retention(RunServices services) {
     this.services = services;
-    retentionMs = services.config().retentionMs();
+    policy = services.config().retention();
   }
 
-  /** This node became active. */
+  /** Starts deleting, for as long as this node leads in {@code term}. */
   void activate(long term) {
-    schedule(term, MIN_CHECK_MS);
-  }
-
-  /** These runs will probably be removed next. */
-  void expiring(List<Command.Ref> runs) {
-    // The active node has found them, and so has read them.
-    if (!services.proposer().leads()) {
-      services.runtime().background(() -> read(runs));
+    for (long periodMs : policy.periodsMs()) {
+      new Sweeper(term, periodMs).schedule(MIN_PASS_PAUSE_MS);
     }
   }
 
-  private void read(List<Command.Ref> runs) {
+  /** Prefetches the runs that the leader will probably delete next. */
+  void expiring(List<Command.Ref> runs) {
+    // The leader read them when it found them.
+    if (!services.proposer().leads()) {
+      services.runtime().background(() -> prefetch(runs));
+    }
+  }
+
+  private void prefetch(List<Command.Ref> runs) {
     try {
       services.reader().dueIndex().read(runs);
     } catch (RuntimeException failed) {
-      // Removing them meets it too, and stops the node.
-      LOG.debug("node {} could not read runs that are over", services.config().node(), failed);
+      // Deleting them fails too, and stops the node.
+      LOG.debug("node {} could not read expired runs", services.config().node(), failed);
     }
   }
 
-  private void schedule(long term, long delayMs) {
-    if (retentionMs != EngineConfig.KEEP && services.proposer().leads(term)) {
-      services.runtime().schedule(delayMs, () -> services.runtime().background(() -> look(term)));
-    }
-  }
+  /** Deletes the runs that have one retention period, during one term. Its steps run one after the other on the background thread. */
+  private final class Sweeper {
+    private final long term;
+    private final long periodMs;
+    private final ExpiryScan scan;
 
-  /** Reads the store, so it runs in the background. */
-  private void look(long term) {
-    if (!services.proposer().leads(term)) {
-      return;
+    /** The batch that followers were told to prefetch. */
+    private List<Command.Ref> announced = List.of();
+
+    private boolean scanning;
+    private boolean passFoundRuns;
+    private long nextPassMs;
+
+    /** How many runs had finished when credit was last granted; negative before the first step. */
+    private long finishedRuns = -1;
+
+    private long credit;
+
+    Sweeper(long term, long periodMs) {
+      this.term = term;
+      this.periodMs = periodMs;
+      scan = new ExpiryScan(services.reader(), (type, status) -> policy.periodMs(type, status) == periodMs);
     }
-    try {
-      long begunMs = services.runtime().nowMs();
-      // The group's clock, on which runs have ended: this node's own may be wrong.
+
+    void schedule(long delayMs) {
+      if (services.proposer().leads(term)) {
+        services.runtime().schedule(delayMs, () -> services.runtime().background(this::step));
+      }
+    }
+
+    private void step() {
+      if (!services.proposer().leads(term)) {
+        return;
+      }
+      try {
+        grantCredit();
+        long startedMs = services.runtime().nowMs();
+        if (!scanning && announced.isEmpty()) {
+          if (!isPassDue()) {
+            scheduleIdle();
+            return;
+          }
+          scanning = true;
+          passFoundRuns = false;
+        }
+        proposeBatch();
+        if (scanning || !announced.isEmpty()) {
+          schedule(credit > 0 ? 1 : Math.max(BATCH_PAUSE_MS, services.runtime().nowMs() - startedMs));
+        } else {
+          credit = 0;
+          nextPassMs = services.clock().nowMs() + Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS);
+          scheduleIdle();
+        }
+      } catch (RuntimeException failed) {
+        if (services.proposer().leads(term)) {
+          LOG.warn("node {} could not scan for expired runs; it tries again in a minute", services.config().node(), failed);
+          schedule(MAX_PASS_PAUSE_MS);
+        }
+      }
+    }
+
+    private void grantCredit() {
+      long finished = scan.finishedRuns();
+      credit += finishedRuns < 0 ? 0 : CREDIT_PER_RUN * (finished - finishedRuns);
+      finishedRuns = finished;
+    }
+
+    private boolean isPassDue() {
+      return !passFoundRuns || credit >= CREDIT_FOR_PASS || services.clock().nowMs() >= nextPassMs;
+    }
+
+    /** While runs are expiring, checks often whether enough credit has built up. Otherwise waits for the next regular pass. */
+    private void scheduleIdle() {
+      schedule(passFoundRuns ? MIN_PASS_PAUSE_MS : Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS));
+    }
+
+    private void proposeBatch() {
+      // Runs end by the cluster's clock; this node's own may be wrong.
       long nowMs = services.clock().nowMs();
       List<Command.Ref> next = List.of();
-      // Otherwise all were seen, and what was announced is the last of them.
-      if (announced.isEmpty() || place.length > 0) {
-        DueIndex.Ended part = services.reader().dueIndex().endedBefore(nowMs - retentionMs, place, SLICE);
-        next = part.runs();
-        place = part.next();
+      if (scanning) {
+        ExpiryScan.Batch batch = scan.next(nowMs - periodMs, Math.clamp(credit, BASE_BATCH, MAX_BATCH));
+        credit = Math.max(0, credit - batch.examined());
+        passFoundRuns |= !batch.runs().isEmpty();
+        scanning = !batch.endsPass();
+        next = batch.runs();
       }
       if (!announced.isEmpty() || !next.isEmpty()) {
-        // If it is lost, they are found again.
-        services.proposer().propose(new Command.Forget(nowMs, nowMs - retentionMs, true, announced, next));
+        // If the command is lost, the next pass finds the runs again.
+        services.proposer().propose(new Command.Forget(nowMs, nowMs - periodMs, true, announced, next));
       }
       announced = next;
-      boolean more = !announced.isEmpty() || place.length > 0;
-      schedule(
-          term,
-          more
-              ? Math.max(AGAIN_MS, services.runtime().nowMs() - begunMs)
-              : Math.clamp(retentionMs / 10, MIN_CHECK_MS, MAX_CHECK_MS));
-    } catch (RuntimeException failed) {
-      if (services.proposer().leads(term)) {
-        // The next write to the store fails too, and stops the node.
-        LOG.warn("node {} could not look for runs that are over", services.config().node(), failed);
-      }
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.state;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /** What has to be done at a time, in applied state: runs to wake, runs to forget, schedules that are due. Any thread. */
@@ -21,40 +20,6 @@ public final class DueIndex {
    */
   public record Sleeping(int slot, long run, long wakeMs) {}
 
-  /**
-   * Runs that are over.
-   *
-   * @param runs those of them that were kept long enough
-   * @param next where the next part begins, empty if this was the last; not to be changed
-   */
-  public record Ended(List<Command.Ref> runs, byte[] next) {}
-
-  /**
-   * Looks at {@code limit} runs that were over before {@code beforeMs}. Children whose parents are open are left out.
-   *
-   * @param place what another part said, or empty for the beginning
-   */
-  public Ended endedBefore(long beforeMs, byte[] place, int limit) {
-    List<Command.Ref> runs = new ArrayList<>();
-    byte[][] next = {place};
-    int from = place.length == 0 ? 0 : KeyLayout.slotOf(place);
-    for (int slot = from; slot < KeyLayout.SLOTS && runs.size() < limit; slot++) {
-      int of = slot;
-      KeyLayout.Range ended = keys.endedBefore(slot, beforeMs);
-      reader.scan(
-          slot == from && place.length > 0 ? new KeyLayout.Range(place, ended.to()) : ended,
-          (key, value) -> {
-            runs.add(new Command.Ref(KeyLayout.timedRun(key), of));
-            // The first key behind this one.
-            next[0] = Arrays.copyOf(key, key.length + 1);
-            return runs.size() < limit;
-          });
-    }
-    byte[] end = runs.size() < limit ? new byte[0] : next[0];
-    runs.removeIf(this::isAwaited);
-    return new Ended(runs, end);
-  }
-
   /** Reads what removing these runs will ask for, so that it is in the store's cache by then. */
   public void read(List<Command.Ref> runs) {
     for (Command.Ref ref : runs) {
@@ -65,11 +30,8 @@ public final class DueIndex {
     }
   }
 
-  private boolean isAwaited(Command.Ref ref) {
-    RunInfo info = reader.info(ref.slot(), ref.run());
-    if (info == null) {
-      return false;
-    }
+  /** Whether a finished run must be kept: its parent is open, or the latest run of its ID finds its children through it. */
+  public boolean isNeeded(RunInfo info) {
     RunInfo successor = reader.info(info.workflowId());
     if (successor != null && successor.origin().family() == info.run()) {
       return true;
