@@ -30,7 +30,8 @@ import picocli.CommandLine.Option;
       "Put the same load on Raftoral and on other systems, each in a JVM of its own with the same flags, one after the other"
           + " in several rounds.",
       "",
-      "Assignments: raftoral, aeron, sofajraft, ratis, microraft. Workflow steps: raftoral-assign, raftoral-effect,"
+      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-driver, aeron, sofajraft, ratis, microraft."
+          + " Workflow steps: raftoral-assign, raftoral-effect,"
           + " restate, dbos, temporal. Workflows put into a queue: raftoral-put, dbos-put; and let begin and end:"
           + " raftoral-queue, dbos-queue. Steps that commit with a row of the application in PostgreSQL, once: raftoral-rows,"
           + " dbos-rows. What this machine lacks is left out, and said.",

@@ -18,12 +18,17 @@ public record Entrant(
 
   private static final String PEERS = "io.raftoral.benchmarks.peers.";
   private static final String OURS = RaftoralTrial.class.getName();
+  private static final String SERVER = RaftServerTrial.class.getName();
 
   /** All systems that can be compared. */
   public static final List<Entrant> ALL =
       List.of(
-          new Entrant("raftoral", "Raftoral", Discipline.ASSIGNMENTS, RaftoralTrial.ASSIGNMENTS, true, OURS,
-              "3 nodes, synced; assignments share log entries"),
+          new Entrant("raftoral", "Raftoral", Discipline.ASSIGNMENTS, "ROCKSDB", true, SERVER,
+              "3 RaftServers, synced, log in RocksDB; with results and snapshots; assignments share log entries"),
+          new Entrant("raftoral-segments", "Raftoral, segment files", Discipline.ASSIGNMENTS, "SEGMENTS", true, SERVER,
+              "the same, with the log in segment files"),
+          new Entrant("raftoral-driver", "Raftoral, internal driver", Discipline.ASSIGNMENTS, RaftoralTrial.ASSIGNMENTS, true, OURS,
+              "3 nodes, synced, log in segment files; not a supported API, and no results"),
           peer("aeron", "Aeron Cluster", Discipline.ASSIGNMENTS, true, "AeronTrial",
               "3 members, synced (file sync level 1); threads that spin, which few cores hurt"),
           peer("sofajraft", "SOFAJRaft", Discipline.ASSIGNMENTS, true, "SofaJRaftTrial",

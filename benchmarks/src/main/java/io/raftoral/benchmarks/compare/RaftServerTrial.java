@@ -1,0 +1,123 @@
+package io.raftoral.benchmarks.compare;
+
+import io.raftoral.benchmarks.load.Assignments;
+import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.benchmarks.load.FreePorts;
+import io.raftoral.benchmarks.load.HeapValues;
+import io.raftoral.server.RaftServer;
+import io.raftoral.server.RaftServerBuilder.LogStorageType;
+import io.raftoral.server.RaftStateMachine;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the public {@link RaftServer} API: three servers that take snapshots, with commands submitted to the leader. Every
+ * command returns a result, which is checked. The plan's variant is the name of the log store.
+ */
+final class RaftServerTrial implements Contender {
+  private static final List<String> NAMES = List.of("n1", "n2", "n3");
+
+  /** As for the other systems: long enough that a busy machine causes no election. */
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Above the highest {@code --outstanding} and its bytes, so that backpressure rejects nothing. */
+  private static final int MAX_PENDING = 65_536;
+
+  private static final long MAX_PENDING_BYTES = 4L << 30;
+
+  private final int valueBytes;
+  private final List<RaftServer> servers = new ArrayList<>();
+  private final RaftServer leader;
+
+  private RaftServerTrial(TrialPlan plan) throws UnavailableException {
+    if (!plan.durable()) {
+      throw new UnavailableException("RaftServer always syncs its log; use raftoral-driver with --durable false");
+    }
+    valueBytes = plan.valueBytes();
+    String peers = NAMES.stream().map(name -> name + "=127.0.0.1:" + FreePorts.next()).collect(Collectors.joining(","));
+    for (String name : NAMES) {
+      servers.add(
+          RaftServer.builder(name)
+              .peers(peers)
+              .dataDir(plan.directory().resolve(name))
+              .logStore(LogStorageType.valueOf(plan.variant()))
+              .electionTimeout(ELECTION_TIMEOUT)
+              .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
+              .stateMachine(new AssignmentMap())
+              .start());
+    }
+    leader = Await.first("a leader", servers, server -> server.status().isLeader());
+  }
+
+  public static void main(String[] arguments) {
+    Trial.main(arguments, RaftServerTrial::new);
+  }
+
+  @Override
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    return new ClosedLoop(outstanding, this::submit).run(warmSeconds, seconds);
+  }
+
+  private void submit(long number, ClosedLoop loop) {
+    var _ = leader.submit(Assignments.command(number, valueBytes)).whenComplete((result, failure) -> finish(number, result, failure, loop));
+  }
+
+  private static void finish(long number, byte[] result, @Nullable Throwable failure, ClosedLoop loop) {
+    if (failure != null) {
+      loop.failed(failure);
+    } else if (ByteBuffer.wrap(result).getLong() != number) {
+      loop.failed(new IllegalStateException("command " + number + " received the result of another command"));
+    } else {
+      loop.completed(number);
+    }
+  }
+
+  @Override
+  public void close() {
+    servers.forEach(RaftServer::close);
+  }
+
+  /** The same map as the other systems replicate. A command returns its own number. */
+  private static final class AssignmentMap implements RaftStateMachine {
+    private HeapValues values = new HeapValues();
+
+    @Override
+    public byte[] apply(byte[] command) {
+      values.assign(command);
+      return ByteBuffer.allocate(Long.BYTES).putLong(Assignments.number(command)).array();
+    }
+
+    @Override
+    public byte[] query(byte[] key) {
+      return values.get(Assignments.key(key));
+    }
+
+    @Override
+    public void writeSnapshot(OutputStream out) throws IOException {
+      DataOutputStream data = new DataOutputStream(out);
+      for (int key = 0; key < Assignments.KEYS; key++) {
+        data.writeInt(values.get(key).length);
+        data.write(values.get(key));
+      }
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+      DataInputStream data = new DataInputStream(in);
+      values = new HeapValues();
+      for (int key = 0; key < Assignments.KEYS; key++) {
+        data.readFully(values.place(key, data.readInt()));
+      }
+    }
+  }
+}

@@ -1,0 +1,336 @@
+package io.raftoral.server;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.StateMachine.RoleChange;
+import io.raftoral.raft.message.Message;
+import io.raftoral.server.NotAppliedException.Reason;
+import io.raftoral.server.internal.ReplicaHost;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that were submitted to this server and have no result yet, in submission order.
+ *
+ * <p>On the leader, commands are proposed directly. A follower forwards them in batches, one batch in flight at a time. Either
+ * way a command completes when <em>this</em> server applies it, so results never cross the network.
+ *
+ * <p>Retries are go-back-N: after a rejection, a failed request or a leader change, the queue resends from the first affected
+ * command. {@link Deduplication} skips the duplicates, and any command that overtook an earlier one. All commands have the same
+ * timeout, so they expire in queue order too.
+ *
+ * <p>Thread-safe. Futures are completed outside the monitor, because they run the application's callbacks.
+ */
+final class CommandQueue {
+  private static final int MAX_BATCH_COMMANDS = 4_096;
+  private static final int MAX_BATCH_BYTES = 1 << 20;
+
+  final RequestCounters counters = new RequestCounters();
+
+  private final long node;
+  private final long session;
+  private final Group group;
+  private final ReplicaHost host;
+  private final RequestLimits limits;
+  private final long forwardTimeoutMs;
+
+  // A linked list. "unsent" is the next command to send, and null if all have been sent.
+  private @Nullable Pending head;
+  private @Nullable Pending tail;
+  private @Nullable Pending unsent;
+  private int size;
+  private long bytes;
+  private long lastSequence;
+
+  private RoleChange role = new RoleChange(0, Message.NOBODY, false);
+
+  /** Counts leader changes, so that a late response from a former leader does not affect the current batch. */
+  private long epoch;
+
+  private boolean forwarding;
+
+  /** An attempt has failed; sending resumes at the next {@link #sweep}. */
+  private boolean backingOff;
+
+  private boolean leaderOverloaded;
+  private @Nullable String stopReason;
+
+  private final class Pending implements Group.ProposalListener {
+    final CompletableFuture<byte[]> future = new CompletableFuture<>();
+    final byte[] encoded;
+    final int payloadBytes;
+    long sequence;
+    long submittedNanos;
+    @Nullable Pending next;
+    boolean sent;
+    boolean removed;
+
+    /** Attempts that were not definitely rejected. Zero means that no log can contain the command. */
+    int possiblyAppended;
+
+    Pending(byte[] encoded, int payloadBytes) {
+      this.encoded = encoded;
+      this.payloadBytes = payloadBytes;
+    }
+
+    @Override
+    public void appended(long term, long index) {}
+
+    @Override
+    public void refused(ProposalResult.Reason reason, long leader) {
+      synchronized (CommandQueue.this) {
+        possiblyAppended--;
+        retryFrom(this, reason == ProposalResult.Reason.OVERLOADED);
+      }
+    }
+  }
+
+  CommandQueue(long node, long session, Group group, ReplicaHost host, RequestLimits limits, long forwardTimeoutMs) {
+    this.node = node;
+    this.session = session;
+    this.group = group;
+    this.host = host;
+    this.limits = limits;
+    this.forwardTimeoutMs = forwardTimeoutMs;
+  }
+
+  /** Submits a command; {@code requestId} is empty if it has none. */
+  CompletableFuture<byte[]> submit(byte[] requestId, byte[] payload) {
+    NotAppliedException rejection = limits.checkSize("command", payload.length);
+    if (rejection != null) {
+      return counters.reject(rejection);
+    }
+    Pending command = new Pending(LogCommand.encode(node, session, requestId, payload), payload.length);
+    rejection = enqueue(command);
+    return rejection == null ? command.future : counters.reject(rejection);
+  }
+
+  private synchronized @Nullable NotAppliedException enqueue(Pending command) {
+    NotAppliedException rejection =
+        stopReason != null
+            ? new NotAppliedException(Reason.STOPPED, stopReason)
+            : limits.checkCapacity("commands", size, bytes, command.payloadBytes);
+    if (rejection != null) {
+      return rejection;
+    }
+    command.sequence = ++lastSequence;
+    command.submittedNanos = host.nanoTime();
+    if (tail == null) {
+      head = command;
+    } else {
+      tail.next = command;
+    }
+    tail = command;
+    if (unsent == null) {
+      unsent = command;
+    }
+    size++;
+    bytes += command.payloadBytes;
+    send();
+    return null;
+  }
+
+  synchronized int size() {
+    return size;
+  }
+
+  // Sending. The private methods require the monitor.
+
+  private void send() {
+    if (stopReason != null || role.leader() == Message.NOBODY) {
+      return;
+    }
+    if (role.leads()) {
+      for (Pending command = unsent; command != null && !backingOff; command = unsent) {
+        group.propose(prepare(command), command);
+      }
+    } else if (unsent != null && !forwarding && !backingOff) {
+      forward();
+    }
+  }
+
+  /** Marks the next unsent command as sent, and returns the bytes for this attempt. */
+  private byte[] prepare(Pending command) {
+    // The driver may still hold the array of an earlier attempt.
+    byte[] encoded = command.sent ? command.encoded.clone() : command.encoded;
+    LogCommand.setSequence(encoded, command.sequence, Objects.requireNonNull(head).sequence);
+    command.sent = true;
+    command.possiblyAppended++;
+    unsent = command.next;
+    return encoded;
+  }
+
+  private void forward() {
+    List<Pending> batch = new ArrayList<>();
+    ServerProto.Propose.Builder request = ServerProto.Propose.newBuilder().setOrigin(node).setTerm(role.term());
+    int batchBytes = 0;
+    for (Pending command = unsent; command != null && batch.size() < MAX_BATCH_COMMANDS; command = unsent) {
+      batchBytes += command.encoded.length;
+      if (batchBytes > MAX_BATCH_BYTES && !batch.isEmpty()) {
+        break;
+      }
+      batch.add(command);
+      request.addCommands(ByteString.copyFrom(prepare(command)));
+    }
+    forwarding = true;
+    long sentInEpoch = epoch;
+    var ignored =
+        new PeerClient(host)
+            .send(role.leader(), ServerProto.PeerRequest.newBuilder().setPropose(request), forwardTimeoutMs)
+            .whenComplete((response, failure) -> forwarded(batch, sentInEpoch, response, failure));
+  }
+
+  private synchronized void forwarded(
+      List<Pending> batch, long sentInEpoch, ServerProto.@Nullable PeerResponse response, @Nullable Throwable failure) {
+    int appended = response == null ? 0 : Math.clamp(response.getAppended(), 0, batch.size());
+    if (failure == null || !PeerClient.maybeExecuted(failure)) {
+      batch.subList(appended, batch.size()).forEach(command -> command.possiblyAppended--);
+    }
+    if (sentInEpoch == epoch) {
+      forwarding = false;
+      if (appended < batch.size()) {
+        retryFrom(batch.get(appended), response != null && response.getCode() == ServerProto.PeerResponse.Code.CODE_OVERLOADED);
+      }
+      send();
+    }
+  }
+
+  private void retryFrom(Pending command, boolean overloaded) {
+    backingOff = true;
+    leaderOverloaded = overloaded;
+    if (command.removed) {
+      // Its successors were sent behind a gap, and are skipped until they are resent with a higher oldestPending.
+      unsent = head;
+    } else if (unsent == null || command.sequence < unsent.sequence) {
+      unsent = command;
+    }
+  }
+
+  /** A new leader may lack any command that has not been applied, so all are resent. */
+  synchronized void roleChanged(RoleChange change) {
+    role = change;
+    epoch++;
+    forwarding = false;
+    backingOff = false;
+    leaderOverloaded = false;
+    unsent = head;
+    send();
+  }
+
+  // Completing
+
+  private synchronized List<Pending> removeWhile(Predicate<Pending> condition) {
+    List<Pending> removed = new ArrayList<>();
+    for (Pending first = head; first != null && condition.test(first); first = head) {
+      head = first.next;
+      if (first.equals(unsent)) {
+        unsent = head;
+      }
+      if (head == null) {
+        tail = null;
+      }
+      first.next = null;
+      first.removed = true;
+      size--;
+      bytes -= first.payloadBytes;
+      removed.add(first);
+    }
+    return removed;
+  }
+
+  /** Completes commands that this server has applied. Some of them may have timed out already. */
+  void applied(List<StateMachineAdapter.AppliedCommand> results) {
+    long last = results.getLast().sequence();
+    long nowNanos = host.nanoTime();
+    int next = 0;
+    for (Pending command : removeWhile(each -> each.sequence <= last)) {
+      while (results.get(next).sequence() < command.sequence) {
+        next++;
+      }
+      if (results.get(next).sequence() != command.sequence) {
+        throw new IllegalStateException("pending command " + command.sequence + " was skipped");
+      }
+      complete(command, results.get(next).result(), nowNanos);
+    }
+  }
+
+  private void complete(Pending command, byte @Nullable [] result, long nowNanos) {
+    if (result != null) {
+      counters.succeed(command.future, result, nowNanos - command.submittedNanos);
+    } else {
+      String requestId = LogCommand.decode(command.encoded, 0).requestId();
+      counters.fail(
+          command.future,
+          new NotAppliedException(
+              Reason.INVALID_REQUEST, "request ID \"" + requestId + "\" was used for a different command; use a new ID"));
+    }
+  }
+
+  /** Completes commands whose effect arrived in a snapshot. Only those with a request ID have a stored result. */
+  void restored(long last, Deduplication tables) {
+    for (Pending command : removeWhile(each -> each.sequence <= last)) {
+      LogCommand header = LogCommand.decode(command.encoded, 0);
+      Deduplication.StoredResult stored = header.requestId() == null ? null : tables.result(header.requestId());
+      if (stored == null) {
+        counters.fail(
+            command.future,
+            new UnknownOutcomeException(
+                "the command was committed, but its result is unavailable because this server caught up from a snapshot"));
+      } else {
+        int crc = Deduplication.checksum(command.encoded, header.payloadOffset(), command.payloadBytes);
+        complete(command, crc == stored.commandCrc() ? stored.result().clone() : null, host.nanoTime());
+      }
+    }
+  }
+
+  /** Fails the commands that have timed out, and resumes sending after a backoff. */
+  void sweep() {
+    long expiredBeforeNanos = host.nanoTime() - limits.timeout().toNanos();
+    List<Pending> expired;
+    boolean overloaded;
+    synchronized (this) {
+      expired = removeWhile(each -> each.submittedNanos - expiredBeforeNanos <= 0);
+      overloaded = leaderOverloaded;
+      backingOff = false;
+      send();
+    }
+    if (!expired.isEmpty()) {
+      String within = " within " + limits.timeout().toMillis() + " ms";
+      fail(
+          expired,
+          overloaded ? Reason.OVERLOADED : Reason.UNAVAILABLE,
+          (overloaded ? "the leader was overloaded and did not accept the command" : "no leader accepted the command") + within,
+          "no result arrived" + within);
+    }
+  }
+
+  /** Rejects new commands. Those that were sent may still complete. */
+  synchronized void rejectNew(String reason) {
+    stopReason = reason;
+  }
+
+  void stop(String reason) {
+    rejectNew(reason);
+    fail(removeWhile(each -> true), Reason.STOPPED, reason, reason);
+  }
+
+  private void fail(List<Pending> commands, Reason reason, String notApplied, String unknown) {
+    for (Pending command : commands) {
+      counters.fail(
+          command.future,
+          isPossiblyAppended(command)
+              ? new UnknownOutcomeException("the command may or may not be applied: " + unknown)
+              : new NotAppliedException(reason, notApplied));
+    }
+  }
+
+  private synchronized boolean isPossiblyAppended(Pending command) {
+    return command.possiblyAppended > 0;
+  }
+}

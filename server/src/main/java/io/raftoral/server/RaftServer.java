@@ -1,0 +1,138 @@
+package io.raftoral.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.transport.NetworkAddress;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One member of a Raft cluster that replicates a {@link RaftStateMachine}. Thread-safe.
+ *
+ * <pre>{@code
+ * try (RaftServer server = RaftServer.builder("n1")
+ *     .peers("n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103")
+ *     .dataDir(Path.of("data/n1"))
+ *     .stateMachine(new KeyValueStore())
+ *     .start()) {
+ *   byte[] result = server.submit(command).join();
+ *   byte[] value = server.read(query).join();
+ * }
+ * }</pre>
+ *
+ * <p>Every request may be made on any server. It is retried across leader changes until the {@linkplain
+ * RaftServerBuilder#requestTimeout request timeout}. A future fails with {@link NotAppliedException} if the request had no effect,
+ * and with {@link UnknownOutcomeException} if it may have had one. Cancelling a future does not withdraw its request.
+ *
+ * <p>Futures complete on the server's own threads. Use the {@code …Async} methods of {@code CompletableFuture} for callbacks
+ * that block.
+ */
+public final class RaftServer implements AutoCloseable {
+  final ServerProcess process;
+
+  RaftServer(ServerProcess process) {
+    this.process = process;
+  }
+
+  /**
+   * Returns a builder for a server.
+   *
+   * @param name unique in the cluster: 1 to 128 letters, digits, '.', '_' or '-'
+   */
+  public static RaftServerBuilder builder(String name) {
+    return new RaftServerBuilder(name);
+  }
+
+  /**
+   * Replicates a command and returns the result of {@link RaftStateMachine#apply}. The future completes when a majority has
+   * stored the command durably and this server has applied it.
+   *
+   * <p>Each call is applied at most once. The commands submitted to one server are applied in submission order.
+   */
+  public CompletableFuture<byte[]> submit(byte[] command) {
+    return process.replica.submit(command);
+  }
+
+  /**
+   * Replicates a command unless one with the same request ID has been applied, in which case it returns that command's result.
+   * This makes it safe to retry after an {@link UnknownOutcomeException}, on any server.
+   *
+   * <p>The cluster remembers the last 100,000 request IDs, or fewer if they and their results exceed 32 MiB. A retry after
+   * that is applied again.
+   *
+   * @param requestId unique for each command: 1 to 255 bytes in UTF-8
+   * @throws IllegalArgumentException if the request ID is empty, too long or not valid Unicode
+   */
+  public CompletableFuture<byte[]> submit(String requestId, byte[] command) {
+    byte[] id = requestId.getBytes(UTF_8);
+    if (id.length == 0 || id.length > LogCommand.MAX_REQUEST_ID_BYTES || !new String(id, UTF_8).equals(requestId)) {
+      throw new IllegalArgumentException(
+          "a request ID must be valid Unicode of 1 to " + LogCommand.MAX_REQUEST_ID_BYTES + " bytes in UTF-8; this one has "
+              + id.length);
+    }
+    return process.replica.commands.submit(id, command);
+  }
+
+  /**
+   * Returns the result of {@link RaftStateMachine#query} on this server. The read is linearizable: it sees every command that
+   * completed before this call, on any server. It writes nothing to the log and does not depend on clocks.
+   */
+  public CompletableFuture<byte[]> read(byte[] query) {
+    return process.replica.read(query);
+  }
+
+  /**
+   * Adds a member. When the future has completed, start the new server with {@link RaftServerBuilder#join}. It is a learner until
+   * it has caught up, and then becomes a voter automatically.
+   *
+   * @param address the {@code host:port} at which the other servers reach it
+   * @throws IllegalArgumentException if the name or the address is invalid
+   */
+  public CompletableFuture<@Nullable Void> addVoter(String name, String address) {
+    return add(ServerProto.Admin.Kind.KIND_ADD_VOTER, name, address);
+  }
+
+  /** Adds a member as {@link #addVoter} does, except that it does not vote until it is {@linkplain #promote promoted}. */
+  public CompletableFuture<@Nullable Void> addLearner(String name, String address) {
+    return add(ServerProto.Admin.Kind.KIND_ADD_LEARNER, name, address);
+  }
+
+  private CompletableFuture<@Nullable Void> add(ServerProto.Admin.Kind kind, String name, String address) {
+    NetworkAddress parsed = ServerSettings.parseAddress(ServerSettings.checkName("server name", name), address);
+    process.settings.checkPrivacy(parsed);
+    return process.replica.admin.submit(kind, name, parsed.toString());
+  }
+
+  /** Makes a learner a voter, as soon as it has caught up. */
+  public CompletableFuture<@Nullable Void> promote(String name) {
+    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_PROMOTE, name, "");
+  }
+
+  /**
+   * Removes a member, which may be the leader or this server. The request is rejected if the remaining voters would have no
+   * responsive majority. A removed server closes itself, and its name cannot be reused.
+   */
+  public CompletableFuture<@Nullable Void> removeMember(String name) {
+    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, "");
+  }
+
+  /** Makes a voter the leader. The future completes when it has been elected. */
+  public CompletableFuture<@Nullable Void> transferLeadership(String name) {
+    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP, name, "");
+  }
+
+  /** Returns this server's current view of the cluster, without blocking. */
+  public RaftServerStatus status() {
+    return process.replica.status();
+  }
+
+  /**
+   * Stops the server, and releases its port and its data directory. A leader first transfers its leadership. Requests that are
+   * still pending fail. Idempotent; blocks, so do not call it from a future's callback.
+   */
+  @Override
+  public void close() {
+    process.close();
+  }
+}

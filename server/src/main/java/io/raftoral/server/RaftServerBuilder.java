@@ -1,0 +1,248 @@
+package io.raftoral.server;
+
+import io.raftoral.node.MemberChanges;
+import io.raftoral.storage.LogLayout;
+import io.raftoral.transport.NetworkAddress;
+import io.raftoral.transport.Security;
+import io.raftoral.transport.tls.CertificateProblemException;
+import io.raftoral.transport.tls.TlsContext;
+import io.raftoral.transport.tls.TlsFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Configures and starts a {@link RaftServer}. Required are {@link #dataDir}, {@link #stateMachine}, and either {@link #peers} or
+ * {@link #join}. The methods throw {@link IllegalArgumentException} for invalid values. Not thread-safe.
+ */
+public final class RaftServerBuilder {
+  private final String name;
+  private String cluster = "raft";
+  private @Nullable NetworkAddress listen;
+  private Map<String, NetworkAddress> peers = Map.of();
+  private List<NetworkAddress> join = List.of();
+  private @Nullable Path dataDir;
+  private @Nullable RaftStateMachine stateMachine;
+  private LogStorageType logStore = LogStorageType.ROCKSDB;
+  private @Nullable TlsLoader tls;
+  private boolean insecure;
+  private Duration electionTimeout = Duration.ofSeconds(1);
+  private Duration requestTimeout = RequestLimits.DEFAULTS.timeout();
+  private int maxCommandBytes = RequestLimits.DEFAULTS.maxCommandBytes();
+  private int maxPending = RequestLimits.DEFAULTS.maxPending();
+  private long maxPendingBytes = RequestLimits.DEFAULTS.maxPendingBytes();
+  private long snapshotThresholdBytes = 64L << 20;
+  private RaftServerListener listener = new RaftServerListener() {};
+
+  /** How the Raft log is stored. Both types are equally durable, and either opens a directory that the other wrote. */
+  public enum LogStorageType {
+    /** In RocksDB. */
+    ROCKSDB,
+    /** In preallocated segment files that are overwritten in place, which makes syncs cheaper. */
+    SEGMENTS
+  }
+
+  @FunctionalInterface
+  private interface TlsLoader {
+    TlsContext load() throws CertificateProblemException;
+  }
+
+  RaftServerBuilder(String name) {
+    this.name = ServerSettings.checkName("server name", name);
+  }
+
+  /** Sets the cluster name; the default is {@code raft}. A server rejects connections and data directories of other clusters. */
+  public RaftServerBuilder cluster(String clusterName) {
+    cluster = ServerSettings.checkName("cluster name", clusterName);
+    return this;
+  }
+
+  /** Sets the {@code host:port} to bind. The default is this server's address in {@link #peers}. */
+  public RaftServerBuilder listen(String address) {
+    listen = ServerSettings.parseAddress("listen", address);
+    return this;
+  }
+
+  /**
+   * Sets the cluster's initial members, including this server, as {@code n1=host:port,n2=host:port,…}. Every initial member
+   * needs the same names on every start, even after the membership has changed.
+   */
+  public RaftServerBuilder peers(String members) {
+    Map<String, NetworkAddress> parsed = new TreeMap<>();
+    for (String member : members.split(",", -1)) {
+      String[] parts = member.split("=", 2);
+      if (parts.length != 2) {
+        throw new IllegalArgumentException("peers: \"" + member + "\" must have the form name=host:port");
+      }
+      NetworkAddress address = ServerSettings.parseAddress("peers", parts[1]);
+      if (parsed.containsValue(address) || parsed.put(ServerSettings.checkName("peer name", parts[0].strip()), address) != null) {
+        throw new IllegalArgumentException("peers: \"" + member + "\" repeats a name or an address");
+      }
+    }
+    checkRange("the number of peers", parsed.size(), 1, MemberChanges.MAX_MEMBERS);
+    if (!parsed.containsKey(name)) {
+      throw new IllegalArgumentException("peers " + parsed.keySet() + " must include this server, " + name);
+    }
+    peers = parsed;
+    return this;
+  }
+
+  /**
+   * Joins a running cluster to which this server {@linkplain RaftServer#addVoter has been added}. Requires {@link #listen}.
+   *
+   * @param addresses the {@code host:port} of one or more members; contacted only on the first start
+   */
+  public RaftServerBuilder join(String... addresses) {
+    join = Arrays.stream(addresses).map(address -> ServerSettings.parseAddress("join", address)).toList();
+    return this;
+  }
+
+  /** Sets the directory for the log and the snapshots. It is created if it does not exist. */
+  public RaftServerBuilder dataDir(Path directory) {
+    dataDir = directory;
+    return this;
+  }
+
+  /** Sets the state machine, which must be in its initial state and must not be shared with another server. */
+  public RaftServerBuilder stateMachine(RaftStateMachine machine) {
+    stateMachine = machine;
+    return this;
+  }
+
+  /** Sets how the Raft log is stored. The default is {@link LogStorageType#ROCKSDB}. */
+  public RaftServerBuilder logStore(LogStorageType type) {
+    logStore = Objects.requireNonNull(type);
+    return this;
+  }
+
+  /**
+   * Enables mutual TLS with PEM files, which are reloaded when they change. The certificate must name this cluster and server.
+   *
+   * @param authority the certificates of the trusted authorities
+   * @param key an unencrypted PKCS#8 key
+   */
+  public RaftServerBuilder tls(Path authority, Path certificate, Path key) {
+    TlsFiles files = new TlsFiles(authority, certificate, key);
+    tls = () -> TlsContext.load(files);
+    return this;
+  }
+
+  /** Enables mutual TLS with the application's own context. Its certificate must name this cluster and server. */
+  public RaftServerBuilder tls(SSLContext context) {
+    Objects.requireNonNull(context);
+    tls = () -> TlsContext.of(() -> context);
+    return this;
+  }
+
+  /** Allows plaintext connections to other machines. Anyone who can reach the port can then read and change the state. */
+  public RaftServerBuilder insecure() {
+    insecure = true;
+    return this;
+  }
+
+  /** Sets the election timeout: 100 ms to 60 s, 1 s by default. It must be the same on all servers. */
+  public RaftServerBuilder electionTimeout(Duration timeout) {
+    checkRange("electionTimeout in ms", timeout.toMillis(), 100, 60_000);
+    electionTimeout = timeout;
+    return this;
+  }
+
+  /** Sets how long a request is retried before it fails: 1 ms to one day, 10 s by default. */
+  public RaftServerBuilder requestTimeout(Duration timeout) {
+    checkRange("requestTimeout in ms", timeout.toMillis(), 1, Duration.ofDays(1).toMillis());
+    requestTimeout = timeout;
+    return this;
+  }
+
+  /** Sets the maximum size of a command or a query: up to 2 MiB, 1 MiB by default. */
+  public RaftServerBuilder maxCommandBytes(int bytes) {
+    checkRange("maxCommandBytes", bytes, 1, RequestLimits.MAX_COMMAND_BYTES);
+    maxCommandBytes = bytes;
+    return this;
+  }
+
+  /**
+   * Limits the commands that may be pending on this server, and separately the reads. Further ones fail at once with {@link
+   * NotAppliedException.Reason#OVERLOADED}. The defaults are 16,384 requests and 64 MiB.
+   */
+  public RaftServerBuilder maxPending(int requests, long bytes) {
+    checkRange("maxPending requests", requests, 1, 1_000_000);
+    checkRange("maxPending bytes", bytes, 1, Long.MAX_VALUE / 2);
+    maxPending = requests;
+    maxPendingBytes = bytes;
+    return this;
+  }
+
+  /**
+   * Sets how many bytes of log trigger a snapshot and a compaction: at least 1 KiB, 64 MiB by default. 100,000 log entries trigger
+   * one too. If the last snapshot is larger than the threshold, the log grows to that snapshot's size first.
+   */
+  public RaftServerBuilder snapshotThresholdBytes(long bytes) {
+    checkRange("snapshotThresholdBytes", bytes, 1 << 10, 1L << 40);
+    snapshotThresholdBytes = bytes;
+    return this;
+  }
+
+  /** Sets the listener for leadership changes, removal and failure. */
+  public RaftServerBuilder listener(RaftServerListener eventListener) {
+    listener = Objects.requireNonNull(eventListener);
+    return this;
+  }
+
+  /**
+   * Restores the latest snapshot and starts the server. Does not wait for a leader; requests do.
+   *
+   * @throws IllegalArgumentException if the settings are incomplete or contradict each other
+   * @throws RaftServerException if the port, the directory, the snapshot or the certificates cannot be used, or the cluster cannot
+   *     be joined
+   */
+  public RaftServer start() {
+    if (dataDir == null || stateMachine == null) {
+      throw new IllegalArgumentException((dataDir == null ? "dataDir" : "stateMachine") + " is required");
+    }
+    if (peers.isEmpty() == join.isEmpty()) {
+      throw new IllegalArgumentException("set either peers, for an initial member, or join, for a server that was added later");
+    }
+    NetworkAddress bind = listen != null ? listen : peers.get(name);
+    if (bind == null) {
+      throw new IllegalArgumentException("listen is required together with join");
+    }
+    if (maxPendingBytes < maxCommandBytes) {
+      throw new IllegalArgumentException("maxPending bytes must be at least maxCommandBytes, which is " + maxCommandBytes);
+    }
+    ServerSettings settings =
+        new ServerSettings(
+            cluster, name, bind, peers, join, dataDir, LogLayout.valueOf(logStore.name()), security(), electionTimeout,
+            snapshotThresholdBytes, new RequestLimits(requestTimeout, maxCommandBytes, maxPending, maxPendingBytes));
+    settings.checkPrivacy(bind);
+    peers.values().forEach(settings::checkPrivacy);
+    join.forEach(settings::checkPrivacy);
+    return new RaftServer(new ServerProcess(settings, stateMachine, listener));
+  }
+
+  private Security security() {
+    if (tls == null) {
+      return insecure ? Security.insecure() : Security.loopbackOnly();
+    }
+    if (insecure) {
+      throw new IllegalArgumentException("tls and insecure exclude each other");
+    }
+    try {
+      return new Security.Tls(tls.load());
+    } catch (CertificateProblemException e) {
+      throw new RaftServerException("server " + name + " cannot start: " + e.getMessage(), e);
+    }
+  }
+
+  private static void checkRange(String what, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw new IllegalArgumentException(what + " must be " + min + " to " + max + ", but is " + value);
+    }
+  }
+}

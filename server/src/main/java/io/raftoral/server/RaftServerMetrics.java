@@ -1,0 +1,74 @@
+package io.raftoral.server;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.raftoral.storage.disk.DiskLogStore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+
+/**
+ * Publishes a server's metrics: {@code new RaftServerMetrics(server).bindTo(registry)}. Requires {@code micrometer-core}. Every
+ * meter has the tags {@code cluster} and {@code node}, and replaces the meter of an earlier server with the same tags.
+ */
+public final class RaftServerMetrics implements MeterBinder {
+  private static final String PREFIX = "raftoral.server.";
+
+  private final ServerProcess process;
+
+  /** Creates the binder for {@code server}. */
+  public RaftServerMetrics(RaftServer server) {
+    process = server.process;
+  }
+
+  @Override
+  public void bindTo(MeterRegistry registry) {
+    Binding meters = new Binding(registry, Tags.of("cluster", process.settings.cluster(), "node", process.settings.name()));
+    ServerReplica replica = process.replica;
+    meters.gauge("running", "1 until the server is closed, fails or is removed", () -> replica.status().running() ? 1 : 0);
+    meters.gauge("leader", "1 if this server is the leader", () -> replica.status().isLeader() ? 1 : 0);
+    meters.gauge("leader.known", "1 if this server knows a leader", () -> replica.status().leader().isPresent() ? 1 : 0);
+    meters.gauge("term", "Current Raft term", () -> replica.state.role().term());
+    meters.gauge("applied.index", "Index of the last applied log entry", () -> replica.state.applied().index());
+    meters.gauge("snapshot.index", "Index of the last entry in the stored snapshot", replica.state::durableIndex);
+    meters.gauge("snapshot.bytes", "Size of the stored snapshot", replica.state::snapshotBytes);
+    meters.gauge("log.bytes", "Size of the Raft log", () -> process.measureLog(DiskLogStore::sizeBytes));
+    meters.gauge("commands.pending", "Commands submitted here that have no result yet", replica.commands::size);
+    meters.gauge("reads.pending", "Reads that have no result yet", replica.reads::size);
+    meters.counter("leader.changes", "New leaders that this server has seen", Tags.empty(), replica.leaderChanges);
+    meters.requests("commands", replica.commands.counters);
+    meters.requests("reads", replica.reads.counters);
+  }
+
+  private record Binding(MeterRegistry registry, Tags common) {
+    void gauge(String name, String description, Supplier<Number> value) {
+      Gauge.builder(replace(name, common), value).description(description).tags(common).register(registry);
+    }
+
+    void counter(String name, String description, Tags extra, LongAdder count) {
+      Tags tags = common.and(extra);
+      FunctionCounter.builder(replace(name, tags), count, LongAdder::sum).description(description).tags(tags).register(registry);
+    }
+
+    void requests(String name, RequestCounters counters) {
+      FunctionTimer.builder(
+              replace(name, common), counters, all -> all.succeeded.sum(), all -> all.succeededNanos.sum(), TimeUnit.NANOSECONDS)
+          .description("Latency of successful " + name)
+          .tags(common)
+          .register(registry);
+      counter(name + ".failed", "Failed " + name, Tags.of("outcome", "not_applied"), counters.notApplied);
+      counter(name + ".failed", "Failed " + name, Tags.of("outcome", "unknown"), counters.unknown);
+    }
+
+    /** A registry keeps the first meter with an ID, which would go on measuring a server that has been restarted. */
+    private String replace(String name, Tags tags) {
+      var ignored = registry.removeByPreFilterId(new Meter.Id(PREFIX + name, tags, null, null, Meter.Type.OTHER));
+      return PREFIX + name;
+    }
+  }
+}

@@ -1,0 +1,225 @@
+package io.raftoral.server;
+
+import io.raftoral.node.MemberTable;
+import io.raftoral.node.NodeAssembly;
+import io.raftoral.node.NodeIdentity;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.log.Workers;
+import io.raftoral.raft.message.Message;
+import io.raftoral.server.internal.ReplicaHost;
+import io.raftoral.storage.Identity;
+import io.raftoral.storage.StorageException;
+import io.raftoral.storage.disk.DiskLogStore;
+import io.raftoral.transport.PeerAddress;
+import io.raftoral.transport.TransportLimits;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Runs a {@link ServerReplica} on real threads, sockets and files, and owns their lifecycle. */
+final class ServerProcess implements ReplicaHost {
+  private static final Logger log = QueuedLog.of(ServerProcess.class);
+
+  /** Events that the listener has not received yet. Further ones are dropped, with a warning. */
+  private static final int MAX_QUEUED_EVENTS = 10_000;
+
+  final ServerSettings settings;
+  final ServerReplica replica;
+
+  private final RaftServerListener listener;
+  private final NodeAssembly assembly = new NodeAssembly();
+  private final NodeAssembly.Storage storage;
+  private final NodeAssembly.Replication replication;
+  private final ServerFiles files;
+  private final ScheduledThreadPoolExecutor timer;
+  private final Workers events;
+  private final AtomicBoolean closing = new AtomicBoolean();
+  private final CompletableFuture<Boolean> started = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+  private volatile @Nullable Thread closer;
+
+  /** Opens all components and starts them. If that fails, nothing stays open. */
+  ServerProcess(ServerSettings settings, RaftStateMachine application, RaftServerListener listener) {
+    this.settings = settings;
+    this.listener = listener;
+    String threadPrefix = "raftoral-" + settings.name();
+    events = Workers.occasional(MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(threadPrefix + "-listener").factory());
+    timer = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(threadPrefix + "-timer").factory());
+    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    try {
+      NodeIdentity self =
+          settings.join().isEmpty()
+              ? NodeIdentity.ofInitialMember(settings.cluster(), settings.name(), settings.peers())
+              : NodeIdentity.ofJoiningNode(settings.cluster(), settings.name(), settings.dataDir(), new ClusterDiscovery(settings));
+      storage = assembly.openStorage(settings.dataDir(), self.identity(), settings.logLayout());
+      Identity identity = storage.directory().identity();
+      files = assembly.open("snapshot files", new ServerFiles(storage.directory()), ServerFiles::close);
+      long session = new SecureRandom().nextLong();
+      StateMachineAdapter state =
+          new StateMachineAdapter(application, files, identity.nodeId(), session, settings.snapshotThresholdBytes());
+      MemberTable members =
+          new MemberTable(settings.cluster(), "", identity.nodeId(), settings.peers(), newestRoster(files, state.roster(), self));
+      NodeAssembly.Options options =
+          new NodeAssembly.Options(
+              settings.listen(), settings.security(), TransportLimits.defaults(), settings.electionTimeout(),
+              settings.snapshotThresholdBytes());
+      replication = assembly.openReplication(storage, options, members, state, this::failed);
+      ServerReplica.OpenGroup group = new ServerReplica.OpenGroup(replication.group(), replication.host());
+      replica = new ServerReplica(identity, members, session, state, group, this, settings.limits(), settings.electionTimeout());
+      replication.transport().start(replication.driver(), replica.requestHandler());
+      replication.transport().connectAhead();
+      replication.host().start(replication.driver());
+      replica.start();
+      started.complete(true);
+    } catch (IOException | RuntimeException e) {
+      throw new RaftServerException("server " + settings.name() + " cannot start: " + e.getMessage(), e);
+    } finally {
+      if (started.complete(false)) {
+        timer.shutdown();
+        assembly.close();
+      }
+    }
+  }
+
+  private static Roster newestRoster(ServerFiles files, Roster inSnapshot, NodeIdentity self) throws IOException {
+    Roster stored = files.readRoster();
+    Roster newest = stored.revision() > inSnapshot.revision() ? stored : inSnapshot;
+    if (newest.revision() == 0) {
+      newest = self.roster().get();
+      if (newest.revision() > 0) {
+        files.writeRoster(newest);
+      }
+    }
+    return newest;
+  }
+
+  /** Returns a measurement of the log store; NaN once the server is closing. */
+  double measureLog(ToDoubleFunction<DiskLogStore> measurement) {
+    try {
+      return closing.get() ? Double.NaN : measurement.applyAsDouble(storage.log());
+    } catch (StorageException closedMeanwhile) {
+      return Double.NaN;
+    }
+  }
+
+  @Override
+  public void schedule(long delayMs, Runnable task) {
+    try {
+      var ignored = timer.schedule(() -> runTimerTask(task), delayMs, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      log.debug("Server {} is closed and drops a timer", settings.name());
+    }
+  }
+
+  private void runTimerTask(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      failed(e);
+    }
+  }
+
+  @Override
+  public CompletableFuture<byte[]> request(long node, byte[] body, long timeoutMs) {
+    return NodeAssembly.requestChannel(replication.transport(), node).request(body, Duration.ofMillis(timeoutMs));
+  }
+
+  @Override
+  public void membersChanged(Roster roster, SortedMap<Long, PeerAddress> peers) {
+    if (closing.get()) {
+      return;
+    }
+    try {
+      files.writeRoster(roster);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot store the roster", e);
+    }
+    replication.transport().updatePeers(peers);
+  }
+
+  @Override
+  public void leadershipChanged() {
+    RaftServerStatus status = replica.status();
+    notifyListener(() -> listener.leadershipChanged(status));
+  }
+
+  @Override
+  public void removed() {
+    String reason = "server " + settings.name() + " was removed from cluster " + settings.cluster();
+    if (beginClose(reason, listener::removed)) {
+      log.warn("The {} and closes. Its name cannot be reused, and {} may be deleted", reason, settings.dataDir());
+    }
+  }
+
+  private void failed(Throwable cause) {
+    String reason =
+        "server " + settings.name() + " has stopped: " + cause.getMessage() + ". Its log and latest snapshot in "
+            + settings.dataDir() + " are kept; fix the cause and start it again";
+    if (beginClose(reason, () -> listener.failed(new RaftServerException(reason, cause)))) {
+      log.error("The {}", reason, cause);
+    }
+  }
+
+  /** Closes the server and waits until it has released its port and its directory. */
+  void close() {
+    beginClose("server " + settings.name() + " is closed", () -> {});
+    // The callback of a future that fails during the shutdown may call close().
+    if (!Thread.currentThread().equals(closer)) {
+      closed.join();
+    }
+  }
+
+  /** Closes on a separate thread, because the components wait for their own threads and the caller may be one of those. */
+  private boolean beginClose(String reason, Runnable lastEvent) {
+    if (!closing.compareAndSet(false, true)) {
+      return false;
+    }
+    Thread.ofPlatform().daemon(false).name("raftoral-" + settings.name() + "-close").start(() -> shutDown(reason, lastEvent));
+    return true;
+  }
+
+  private void shutDown(String reason, Runnable lastEvent) {
+    closer = Thread.currentThread();
+    try {
+      if (started.join()) {
+        replica.commands.rejectNew(reason);
+        timer.shutdown();
+        assembly.close();
+        replica.stop(reason);
+        if (replica.state.role().leader() != Message.NOBODY) {
+          leadershipChanged();
+        }
+        QueuedLog.awaitWritten();
+        notifyListener(lastEvent);
+      }
+    } finally {
+      closed.complete(true);
+    }
+  }
+
+  private void notifyListener(Runnable event) {
+    try {
+      events.execute(
+          () -> {
+            try {
+              event.run();
+            } catch (RuntimeException e) {
+              log.warn("{} threw an exception, which is ignored", listener.getClass().getName(), e);
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      log.warn("{} is blocked and misses an event", listener.getClass().getName());
+    }
+  }
+}

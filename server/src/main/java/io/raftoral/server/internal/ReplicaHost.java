@@ -1,0 +1,23 @@
+package io.raftoral.server.internal;
+
+import io.raftoral.node.NodeTimer;
+import io.raftoral.proto.Roster;
+import io.raftoral.transport.PeerAddress;
+import io.raftoral.transport.RequestFailedException;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+
+/** The process around a server's replica: timers, the network and the application's listener. No method may block for long. */
+public interface ReplicaHost extends NodeTimer {
+  /** Sends a request to a member. The future fails with a {@link RequestFailedException} if there is no response in time. */
+  CompletableFuture<byte[]> request(long node, byte[] body, long timeoutMs);
+
+  /** The roster has changed; {@code peers} is empty if this node was removed. */
+  void membersChanged(Roster roster, SortedMap<Long, PeerAddress> peers);
+
+  /** The leader or the term has changed. Called on the apply thread. */
+  void leadershipChanged();
+
+  /** This node has been removed from the cluster. */
+  void removed();
+}

@@ -1,0 +1,53 @@
+package io.raftoral.simulation.server;
+
+import io.raftoral.server.internal.SnapshotStore;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** The snapshot files of a simulated server. Only a committed snapshot survives its process. */
+final class MemorySnapshots implements SnapshotStore {
+  private @Nullable MemoryBlob latest;
+
+  @Override
+  public @Nullable Blob openLatest() {
+    return latest;
+  }
+
+  @Override
+  public Blob create() {
+    return new MemoryBlob();
+  }
+
+  private final class MemoryBlob implements Blob {
+    private byte[] bytes = {};
+
+    @Override
+    public void append(byte[] more, int offset, int length) {
+      bytes = Arrays.copyOf(bytes, bytes.length + length);
+      System.arraycopy(more, offset, bytes, bytes.length - length, length);
+    }
+
+    @Override
+    public void read(long position, byte[] into, int offset, int length) {
+      System.arraycopy(bytes, (int) position, into, offset, length);
+    }
+
+    @Override
+    public long size() {
+      return bytes.length;
+    }
+
+    @Override
+    public void commit() {
+      latest = this;
+    }
+
+    @Override
+    public void close() {}
+
+    @Override
+    public String toString() {
+      return "of " + bytes.length + " bytes";
+    }
+  }
+}

@@ -1,0 +1,164 @@
+package io.raftoral.simulation.server;
+
+import io.raftoral.server.NotAppliedException;
+import io.raftoral.server.NotAppliedException.Reason;
+import io.raftoral.server.RaftStateMachine;
+import io.raftoral.server.ServerReplica;
+import io.raftoral.simulation.linearizability.Model.Operation;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One execution of a {@link ServerSimulation}: interprets the steps and records the history. */
+final class ServerRun {
+  /** More concurrent requests make the linearizability check exponentially slower. */
+  private static final int CLIENTS = 4;
+
+  /** Enough for a request to complete on a healthy cluster. */
+  private static final long STEP_NANOS = 20_000_000;
+
+  private static final long OVERLAP_NANOS = 300_000;
+  private static final long RECOVERY_NANOS = Duration.ofSeconds(60).toNanos();
+
+  private final Supplier<? extends RaftStateMachine> stateMachines;
+  private final World world;
+  private final ServerNetwork network;
+  private final List<SimulatedServer> servers = new ArrayList<>();
+  private final List<Operation<ServerStep, byte[]>> history = new ArrayList<>();
+  private final List<Request> inFlight = new ArrayList<>();
+  private int requests;
+  private long faultsEndNanos;
+
+  private record Request(int number, ServerStep step, long callNanos) {}
+
+  ServerRun(Supplier<? extends RaftStateMachine> stateMachines, int size, long seed) {
+    this.stateMachines = stateMachines;
+    world = new World(seed);
+    network = new ServerNetwork(world);
+    for (int id = 1; id <= size; id++) {
+      servers.add(new SimulatedServer(world, network, servers, id, size, stateMachines));
+    }
+  }
+
+  ServerHistory run(List<ServerStep> steps) {
+    servers.forEach(SimulatedServer::start);
+    awaitLeader();
+    for (int i = 0; i < steps.size(); i++) {
+      execute(steps.get(i));
+      advance(i + 1 < steps.size() && overlap(steps.get(i), steps.get(i + 1)) ? OVERLAP_NANOS : STEP_NANOS);
+    }
+    advance(Math.max(0, faultsEndNanos + 1 - world.nowNanos()));
+    runUntil("pending requests to end", inFlight::isEmpty);
+    awaitLeader();
+    Map<String, byte[]> queries = new LinkedHashMap<>();
+    steps.stream().filter(ServerStep::isRead).forEach(read -> queries.put(HexFormat.of().formatHex(read.payload()), read.payload()));
+    for (int id = 1; id <= servers.size(); id++) {
+      for (byte[] query : queries.values()) {
+        readUntilAnswered(ServerStep.read(id, query));
+      }
+    }
+    return new ServerHistory(stateMachines, history, world.hash());
+  }
+
+  /** Depends on the steps and not on the seed, so that removing a step while shrinking leaves the pace of the others alone. */
+  private static boolean overlap(ServerStep first, ServerStep second) {
+    return first.isRequest() && second.isRequest() && !first.servers.equals(second.servers);
+  }
+
+  private void execute(ServerStep step) {
+    long nanos = step.duration.toNanos();
+    switch (step.kind) {
+      case SUBMIT, READ -> {
+        runUntil("a free client", () -> inFlight.size() < CLIENTS);
+        if (server(step).isUp()) {
+          var _ = call(step);
+        }
+      }
+      case CRASH, POWER_CUT -> crash(step);
+      case PARTITION -> network.partition(step.servers, nanos);
+      case ADVANCE -> advance(nanos);
+    }
+    faultsEndNanos = Math.max(faultsEndNanos, step.kind == ServerStep.Kind.ADVANCE ? 0 : world.nowNanos() + nanos);
+  }
+
+  private SimulatedServer server(ServerStep step) {
+    return servers.get(step.servers.getFirst() - 1);
+  }
+
+  private void crash(ServerStep step) {
+    SimulatedServer server = server(step);
+    if (server.isUp()) {
+      server.crash(step.kind == ServerStep.Kind.POWER_CUT);
+      List.copyOf(inFlight).stream()
+          .filter(request -> request.step().servers.equals(step.servers))
+          .forEach(request -> finish(request, null, true));
+      world.after(step.duration.toNanos(), World.NOBODY, EventKind.PROCESS, server::start);
+    }
+  }
+
+  private CompletableFuture<byte[]> call(ServerStep step) {
+    Request request = new Request(requests++, step, world.nowNanos());
+    inFlight.add(request);
+    ServerReplica replica = server(step).replica();
+    CompletableFuture<byte[]> result = step.isRead() ? replica.read(step.payload()) : replica.submit(step.payload());
+    var _ = result.whenComplete((value, failure) -> finish(request, value, !(failure instanceof NotAppliedException)));
+    return result;
+  }
+
+  /** A command that was reported as not applied is left out, so the check fails if its effect is visible. */
+  private void finish(Request request, byte @Nullable [] result, boolean maybeApplied) {
+    inFlight.remove(request);
+    if (result != null || maybeApplied && !request.step().isRead()) {
+      history.add(new Operation<>(request.number(), request.step(), result, request.callNanos(), world.nowNanos()));
+    }
+  }
+
+  private void readUntilAnswered(ServerStep read) {
+    long deadlineNanos = world.nowNanos() + RECOVERY_NANOS;
+    while (true) {
+      CompletableFuture<byte[]> result = call(read);
+      runUntil(read + " to end", result::isDone);
+      if (!result.isCompletedExceptionally()
+          || result.exceptionNow() instanceof NotAppliedException failed && failed.reason() != Reason.UNAVAILABLE) {
+        return;
+      }
+      if (world.nowNanos() > deadlineNanos) {
+        throw new AssertionError(read + " still fails although all faults have ended", result.exceptionNow());
+      }
+    }
+  }
+
+  private void awaitLeader() {
+    runUntil("a leader", () -> servers.stream().allMatch(server -> server.replica().status().leader().isPresent()));
+  }
+
+  private void advance(long nanos) {
+    long untilNanos = world.nowNanos() + nanos;
+    while (world.step(untilNanos)) {
+      throwIfFailed();
+    }
+  }
+
+  private void runUntil(String what, BooleanSupplier condition) {
+    long deadlineNanos = world.nowNanos() + RECOVERY_NANOS;
+    while (!condition.getAsBoolean()) {
+      if (!world.step(deadlineNanos)) {
+        throw new AssertionError("waited 60 s of virtual time for " + what);
+      }
+      throwIfFailed();
+    }
+  }
+
+  private void throwIfFailed() {
+    servers.forEach(SimulatedServer::throwIfFailed);
+  }
+}
