@@ -25,6 +25,7 @@
   <!-- What the projects depend on: installed for them in a repository of their own. -->
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-bom</artifactId><version>${project.version}</version><type>pom</type></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-server</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-workflow</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId></dependency>

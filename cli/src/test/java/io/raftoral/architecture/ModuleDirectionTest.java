@@ -44,7 +44,7 @@ class ModuleDirectionTest {
 
   @Test
   void allModulesAreSeen() {
-    for (String module : List.of("raft", "proto", "transport", "storage", "node", "workflow", "console", "transactions", "agents", "langchain4j", "spring", "simulation", "benchmarks", "examples", "cli")) {
+    for (String module : List.of("raft", "proto", "transport", "storage", "node", "server", "workflow", "console", "transactions", "agents", "langchain4j", "spring", "simulation", "benchmarks", "examples", "cli")) {
       assertThat(production.containPackage("io.raftoral." + module)).as("classes of module %s", module).isTrue();
     }
   }
@@ -59,6 +59,7 @@ class ModuleDirectionTest {
         .layer("transport").definedBy("io.raftoral.transport..")
         .layer("storage").definedBy("io.raftoral.storage..")
         .layer("node").definedBy("io.raftoral.node..")
+        .layer("server").definedBy("io.raftoral.server..")
         .layer("workflow").definedBy("io.raftoral.workflow..")
         .layer("console").definedBy("io.raftoral.console..")
         .layer("transactions").definedBy("io.raftoral.transactions..")
@@ -75,15 +76,16 @@ class ModuleDirectionTest {
         .whereLayer("transport").mayOnlyAccessLayers("log", "raft", "proto")
         .whereLayer("storage").mayOnlyAccessLayers("log", "raft", "proto")
         .whereLayer("node").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage")
+        .whereLayer("server").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "node")
         .whereLayer("workflow").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "node")
         .whereLayer("console").mayOnlyAccessLayers("log", "transport", "workflow")
-        .whereLayer("simulation").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "workflow")
+        .whereLayer("simulation").mayOnlyAccessLayers("log", "raft", "proto", "transport", "storage", "node", "server", "workflow")
         .whereLayer("transactions").mayOnlyAccessLayers("workflow")
         .whereLayer("agents").mayOnlyAccessLayers("workflow")
         .whereLayer("langchain4j").mayOnlyAccessLayers("workflow", "agents")
         .whereLayer("spring").mayOnlyAccessLayers("workflow", "transactions", "agents", "simulation")
         .whereLayer("benchmarks").mayOnlyAccessLayers(
-            "log", "raft", "proto", "transport", "storage", "workflow", "simulation")
+            "log", "raft", "proto", "transport", "storage", "server", "workflow", "simulation")
         .whereLayer("examples").mayOnlyAccessLayers("raft", "workflow")
         .whereLayer("cli").mayOnlyAccessLayers(
             "log", "raft", "transport", "storage", "workflow", "console", "simulation", "benchmarks", "examples")
@@ -121,8 +123,8 @@ class ModuleDirectionTest {
   void nodesLogWithoutWaiting() {
     noClasses()
         .that().resideInAnyPackage(
-            "io.raftoral.transport..", "io.raftoral.storage..", "io.raftoral.node..", "io.raftoral.workflow..",
-            "io.raftoral.console..")
+            "io.raftoral.transport..", "io.raftoral.storage..", "io.raftoral.node..", "io.raftoral.server..",
+            "io.raftoral.workflow..", "io.raftoral.console..")
         .and().resideOutsideOfPackages("io.raftoral.workflow.annotated..", "io.raftoral.workflow.weave..")
         .and().doNotHaveSimpleName("WorkflowLog")
         .and().doNotHaveSimpleName("Router")
@@ -145,7 +147,7 @@ class ModuleDirectionTest {
     noClasses()
         .that().resideInAnyPackage(
             "io.raftoral.raft..", "io.raftoral.proto..", "io.raftoral.transport..", "io.raftoral.storage..",
-            "io.raftoral.workflow..", "io.raftoral.console..", "io.raftoral.transactions..", "io.raftoral.agents..")
+            "io.raftoral.node..", "io.raftoral.server..", "io.raftoral.workflow..", "io.raftoral.console..", "io.raftoral.transactions..", "io.raftoral.agents..")
         .should().accessField(System.class, "out")
         .orShould().accessField(System.class, "err")
         .check(production);

@@ -9,6 +9,7 @@ import io.raftoral.proto.v1.BackupProto;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.Hello;
 import io.raftoral.proto.v1.RaftMessage;
+import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -26,6 +27,7 @@ class SchemaStyleTest {
         ClientProto.getDescriptor(),
         RaftMessage.getDescriptor().getFile(),
         Hello.getDescriptor().getFile(),
+        ServerProto.getDescriptor(),
         WorkflowProto.getDescriptor());
   }
 
