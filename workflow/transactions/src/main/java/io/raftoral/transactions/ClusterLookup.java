@@ -11,11 +11,11 @@ final class ClusterLookup implements Runnable {
   private static final long MAX_BACKOFF_MS = 10_000;
 
   private final RaftoralClient client;
-  private final Outbox outbox;
+  private final StartOutbox outbox;
   private final CountDownLatch firstAttempt = new CountDownLatch(1);
   private volatile ClusterIdentity cluster;
 
-  ClusterLookup(RaftoralClient client, Outbox outbox) {
+  ClusterLookup(RaftoralClient client, StartOutbox outbox) {
     this.client = client;
     this.outbox = outbox;
     cluster = outbox.configured();

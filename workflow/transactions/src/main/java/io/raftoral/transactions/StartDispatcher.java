@@ -43,7 +43,7 @@ public final class StartDispatcher implements AutoCloseable {
 
   private final DataSourceScope scope;
   private final RaftoralClient client;
-  private final Outbox outbox;
+  private final StartOutbox outbox;
   private final ClusterLookup lookup;
   private final Bell bell;
   private final Thread thread = new Thread(this::run, "raftoral-starts");
@@ -59,7 +59,7 @@ public final class StartDispatcher implements AutoCloseable {
   /** What has become of a start that was sent; {@code problem} is null if the cluster has it. */
   private record Answer(StartTable.Row row, @Nullable String problem, boolean forGood) {}
 
-  StartDispatcher(DataSource database, RaftoralClient client, Outbox outbox) {
+  StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
     // At a higher level MySQL and MariaDB would lock the places of new rows too, and with them the transactions that insert those.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
@@ -111,7 +111,7 @@ public final class StartDispatcher implements AutoCloseable {
   /** Counts this cluster's starts, and warns of a missing migration or of starts that no cluster takes. */
   private StartCounts inspect(Connection connection) throws SQLException {
     ClusterIdentity cluster = lookup.cluster();
-    Outbox.Filter own = outbox.visible(connection, cluster);
+    StartOutbox.Filter own = outbox.visible(connection, cluster);
     if (outbox.isMigrated(connection)) {
       List<ClusterIdentity> found = StartTable.neglectedClusters(connection, own, NEGLECTED_AFTER);
       if (!found.isEmpty() && !found.equals(neglected)) {

@@ -86,7 +86,7 @@ final class StartTable {
 
   /** Keeps a start. Its values stay in their envelopes until the cluster has them. */
   static void insert(
-      Connection connection, Outbox outbox, String type, String workflowId, String input, StartOptions options, Envelopes envelopes)
+      Connection connection, StartOutbox outbox, String type, String workflowId, String input, StartOptions options, Envelopes envelopes)
       throws SQLException {
     ClusterIdentity cluster = outbox.cluster();
     boolean scoped = !cluster.name().isEmpty() && outbox.isMigrated(connection);
@@ -115,7 +115,7 @@ final class StartTable {
   }
 
   /** Locks starts that are due and that nobody else has locked. */
-  static List<Row> due(Connection connection, Outbox.Filter filter, int most) throws SQLException {
+  static List<Row> due(Connection connection, StartOutbox.Filter filter, int most) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND " + filter.sql()
@@ -175,7 +175,7 @@ final class StartTable {
     }
   }
 
-  static List<FailedStart> failed(Connection connection, Outbox.Filter filter) throws SQLException {
+  static List<FailedStart> failed(Connection connection, StartOutbox.Filter filter) throws SQLException {
     try (PreparedStatement select =
             connection.prepareStatement(
                 "SELECT workflow_id, workflow_type, problem, failed_ms FROM raftoral_starts WHERE failed_ms IS NOT NULL AND "
@@ -190,7 +190,7 @@ final class StartTable {
     }
   }
 
-  static int retry(Connection connection, Outbox.Filter filter, String workflowId) throws SQLException {
+  static int retry(Connection connection, StartOutbox.Filter filter, String workflowId) throws SQLException {
     try (PreparedStatement update =
         connection.prepareStatement(
             "UPDATE raftoral_starts SET due_ms = ?, created_ms = ?, failed_ms = NULL WHERE workflow_id = ? AND failed_ms IS NOT NULL AND "
@@ -205,7 +205,7 @@ final class StartTable {
   }
 
   /** The clusters with starts outside of {@code own} that have been due for at least {@code overdue}: nobody dispatches for them. */
-  static List<ClusterIdentity> neglectedClusters(Connection connection, Outbox.Filter own, Duration overdue) throws SQLException {
+  static List<ClusterIdentity> neglectedClusters(Connection connection, StartOutbox.Filter own, Duration overdue) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT DISTINCT cluster_name, cluster_id FROM raftoral_starts WHERE due_ms < ? AND NOT (" + own.sql()
@@ -222,12 +222,12 @@ final class StartTable {
     }
   }
 
-  private static ResultSet query(PreparedStatement select, Outbox.Filter filter) throws SQLException {
+  private static ResultSet query(PreparedStatement select, StartOutbox.Filter filter) throws SQLException {
     filter.bind(select, 1);
     return select.executeQuery();
   }
 
-  static StartCounts count(Connection connection, Outbox.Filter filter) throws SQLException {
+  static StartCounts count(Connection connection, StartOutbox.Filter filter) throws SQLException {
     try (PreparedStatement select =
             connection.prepareStatement(
                 "SELECT count(*), count(failed_ms), min(CASE WHEN failed_ms IS NULL THEN created_ms END) FROM raftoral_starts WHERE "

@@ -56,9 +56,9 @@ public final class Transactions extends WorkflowStarts {
   private final Duration patience;
   private final int maxPayloadBytes;
   private final Envelopes envelopes;
-  private final Outbox outbox;
+  private final StartOutbox outbox;
 
-  private Transactions(DataSource database, TransactionScope scope, Duration patience, int maxPayloadBytes, Outbox outbox, Envelopes envelopes) {
+  private Transactions(DataSource database, TransactionScope scope, Duration patience, int maxPayloadBytes, StartOutbox outbox, Envelopes envelopes) {
     this.outbox = outbox;
     this.database = database;
     this.scope = scope;
@@ -74,7 +74,7 @@ public final class Transactions extends WorkflowStarts {
 
   /** Transactions that a framework begins and ends, on connections of this database. */
   public static Transactions of(DataSource database, TransactionScope scope) {
-    return new Transactions(database, scope, DEFAULT_PATIENCE, DEFAULT_MAX_PAYLOAD_BYTES, new Outbox(ClusterIdentity.UNKNOWN), Envelopes.NONE);
+    return new Transactions(database, scope, DEFAULT_PATIENCE, DEFAULT_MAX_PAYLOAD_BYTES, new StartOutbox(ClusterIdentity.UNKNOWN), Envelopes.NONE);
   }
 
   /**
@@ -97,7 +97,7 @@ public final class Transactions extends WorkflowStarts {
     if (name.isBlank() || name.length() > MAX_CLUSTER_NAME) {
       throw new ConfigurationException("a cluster name must have 1 to " + MAX_CLUSTER_NAME + " characters, but is \"" + name + "\"");
     }
-    return new Transactions(database, scope, patience, maxPayloadBytes, new Outbox(new ClusterIdentity(name, "")), envelopes);
+    return new Transactions(database, scope, patience, maxPayloadBytes, new StartOutbox(new ClusterIdentity(name, "")), envelopes);
   }
 
   /** Transactions that are run again for so long after a deadlock, a serialization failure or a lost connection. */

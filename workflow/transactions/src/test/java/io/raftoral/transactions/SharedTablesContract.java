@@ -158,7 +158,7 @@ abstract class SharedTablesContract {
     startAsOldRelease("unscoped");
     database.execute("UPDATE raftoral_starts SET due_ms = 1");
     try (Connection connection = source().getConnection()) {
-      Outbox.Filter own = new Outbox(ClusterIdentity.UNKNOWN).visible(connection, new ClusterIdentity("shop", "1f"));
+      StartOutbox.Filter own = new StartOutbox(ClusterIdentity.UNKNOWN).visible(connection, new ClusterIdentity("shop", "1f"));
       assertThat(StartTable.neglectedClusters(connection, own, Duration.ofMinutes(10))).containsExactly(new ClusterIdentity("shpo", ""));
     }
   }

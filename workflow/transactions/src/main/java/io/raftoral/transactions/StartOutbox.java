@@ -10,7 +10,7 @@ import java.util.List;
  * The state that the writers and dispatchers of one {@link Transactions} object share: the cluster that new starts belong to, and
  * whether the table can record it. See decision 0038.
  */
-final class Outbox {
+final class StartOutbox {
   /** A SQL condition on {@code raftoral_starts} with its parameters. */
   record Filter(String sql, List<String> parameters) {
     static final Filter ALL = new Filter("1 = 1", List.of());
@@ -29,7 +29,7 @@ final class Outbox {
   private volatile ClusterIdentity cluster;
   private volatile boolean migrated;
 
-  Outbox(ClusterIdentity configured) {
+  StartOutbox(ClusterIdentity configured) {
     this.configured = configured;
     cluster = configured;
   }
