@@ -45,6 +45,7 @@ final class EngineAudit {
     expect(node, "runs that sleep", 0, status.openRuns() == 0 ? status.asleepRuns() : 0);
     expect(node, "runs that cannot go on", 0, status.blockedRuns() + status.stuckRuns());
     expect(node, "effects in flight", 0, status.openRuns() == 0 ? status.effectsInFlight() : 0);
+    expect(node, "memory of runs", 0, status.openRuns() == 0 ? status.memory().usedBytes() : 0);
     Map<String, RunStatus> last = new TreeMap<>();
     runs.forEach(run -> last.put(run.workflowId(), run.status()));
     ends.forEach((id, end) -> expect(node, "the end of " + id, end, last.get(id)));

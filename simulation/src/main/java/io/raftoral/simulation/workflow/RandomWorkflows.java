@@ -105,6 +105,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final boolean needsNewestFormat;
 
   private final Skills skills;
+  private final MemoryPressure memory;
 
   /** How likely the process of a node wants each node to act for a share of the workflows. */
   private final double shares;
@@ -152,6 +153,7 @@ public final class RandomWorkflows implements EngineSetup {
     double drawn = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
+    this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
     this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.chronicle = new Chronicle(cluster::violated, retentionMs);
@@ -369,7 +371,7 @@ public final class RandomWorkflows implements EngineSetup {
         .withFormat(upgrade.begins(node))
         .withSharing(sharing(node))
         .withLeaseMarginMs(LEASE_MARGIN_MS)
-        .withLimits(new RunLimits(RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100)))
+        .withLimits(new RunLimits(RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100), memory.budgetBytes(lives)))
         .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
         .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP)
@@ -483,6 +485,7 @@ public final class RandomWorkflows implements EngineSetup {
     }
     ledger.applied(node, entries.getLast().index());
     upgrade.applied(node, entries.getLast().index(), engine);
+    memory.check(node, engine);
     chronicle.applied(entries, engine);
   }
 

@@ -1,0 +1,188 @@
+package io.raftoral.workflow.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.WorkflowType;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three processes with a capped heap and default settings accept a backlog ten times the heap, recover it after all are killed, and
+ * finish it when the service returns. {@code -Draftoral.backlog.heap-mib} sets the heap; the test needs forty times as much disk.
+ */
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class BacklogIT {
+  private static final int HEAP_MIB = Integer.getInteger("raftoral.backlog.heap-mib", 128);
+  private static final int INPUT_CHARS = 100_000;
+  private static final int RUNS = Math.toIntExact(10L * (HEAP_MIB << 20) / INPUT_CHARS);
+  private static final int CLIENT_THREADS = 16;
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  @TempDir Path directory;
+
+  private final List<Process> processes = new ArrayList<>();
+  private final List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+
+  /** Returns the hash code of its input, once the file {@code service} exists. */
+  static WorkflowType<String, Integer> type(Path service) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        Integer.class,
+        (context, input) ->
+            context
+                .sideEffect(
+                    "call",
+                    Integer.class,
+                    _ -> {
+                      if (!Files.exists(service)) {
+                        throw new ConnectException("the service is down");
+                      }
+                      return input.hashCode();
+                    })
+                .withRetry(RetryPolicy.exponential(1_000_000, Duration.ofSeconds(5)).withMaxBackoff(Duration.ofSeconds(30)))
+                .call());
+  }
+
+  /** Runs a node until its standard input ends. Arguments: name, address, peers, directory, owners. */
+  static final class Node {
+    private Node() {}
+
+    public static void main(String[] args) throws IOException {
+      Path directory = Path.of(args[3]);
+      try (RaftoralNode _ =
+          Raftoral.node(args[0])
+              .listen(args[1])
+              .peers(args[2])
+              .dataDir(directory.resolve(args[0]))
+              .owners(owners(args[4]))
+              .electionTimeout(Duration.ofSeconds(3))
+              .register(type(directory.resolve("service")))
+              .start()) {
+        System.out.println("started");
+        var _ = System.in.read();
+      }
+    }
+
+    private static Owners owners(String name) {
+      return name.equals("every-node") ? Owners.EVERY_NODE : Owners.LEADER;
+    }
+  }
+
+  @AfterEach
+  void killNodes() throws InterruptedException {
+    processes.forEach(Process::destroyForcibly);
+    for (Process process : processes) {
+      process.waitFor();
+    }
+    processes.clear();
+  }
+
+  @Test
+  void aBacklogDrainsWhenTheLeaderOwnsAllRuns() throws Exception {
+    fillRestartAndDrain("leader");
+  }
+
+  @Test
+  void aBacklogDrainsWhenEveryNodeOwnsRuns() throws Exception {
+    fillRestartAndDrain("every-node");
+  }
+
+  private void fillRestartAndDrain(String owners) throws Exception {
+    WorkflowType<String, Integer> type = type(directory.resolve("service"));
+    startNodes(owners);
+    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+      forEachRun(run -> client.start(type, "order-" + run, input(run)));
+    }
+    assertAllAlive();
+
+    killNodes();
+    startNodes(owners);
+    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+      assertThat(client.describe("order-0").summary().status().ended()).isFalse();
+      Files.createFile(directory.resolve("service"));
+      forEachRun(run -> assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE)).isEqualTo(input(run).hashCode()));
+    }
+    assertAllAlive();
+  }
+
+  private static String input(int run) {
+    return run + "x".repeat(INPUT_CHARS);
+  }
+
+  private void forEachRun(IntConsumer action) throws Exception {
+    List<Callable<Integer>> tasks = new ArrayList<>();
+    for (int run = 0; run < RUNS; run++) {
+      int number = run;
+      tasks.add(
+          () -> {
+            assertAllAlive();
+            action.accept(number);
+            return number;
+          });
+    }
+    try (ExecutorService threads = Executors.newFixedThreadPool(CLIENT_THREADS)) {
+      for (Future<Integer> done : threads.invokeAll(tasks)) {
+        var _ = done.get();
+      }
+    }
+  }
+
+  private void assertAllAlive() {
+    assertThat(processes).as("nodes, which exit when they are out of memory").allMatch(Process::isAlive);
+  }
+
+  private void startNodes(String owners) throws IOException {
+    String peers = IntStream.range(0, 3).mapToObj(i -> "n" + i + "=" + addresses.get(i)).collect(Collectors.joining(","));
+    for (int i = 0; i < 3; i++) {
+      processes.add(
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-Xmx" + HEAP_MIB + "m",
+                  "-XX:+ExitOnOutOfMemoryError",
+                  "-XX:+UseSerialGC",
+                  "--enable-native-access=ALL-UNNAMED",
+                  "-Dorg.slf4j.simpleLogger.log.io.raftoral.workflow.failures=off",
+                  "-cp",
+                  System.getProperty("java.class.path"),
+                  Node.class.getName(),
+                  "n" + i,
+                  addresses.get(i),
+                  peers,
+                  directory.toString(),
+                  owners)
+              .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("n" + i + ".log").toFile()))
+              .start());
+    }
+    for (Process process : processes) {
+      BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+      assertThat(output.readLine()).isEqualTo("started");
+    }
+  }
+}
