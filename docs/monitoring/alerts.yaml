@@ -55,6 +55,14 @@ groups:
           summary: "{{ $labels.cluster }} refuses new workflows: {{ $labels.cause }}"
           action: "raftoral cluster status says why: too many open runs, full disks, or no leader."
 
+      - alert: RaftoralRunsWaitForMemory
+        expr: max by (cluster, node) (raftoral_engine_memory_runs{state="queued"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} runs on {{ $labels.node }} of {{ $labels.cluster }} are waiting for memory"
+          action: "raftoral workflow list --stuck 1m shows what causes the backlog. Fix that, or raise the heap or maxRunMemoryBytes."
+
       - alert: RaftoralSlow
         expr: histogram_quantile(0.99, sum by (cluster, le) (rate(raftoral_client_request_seconds_bucket{operation="start"}[5m]))) > 1
         for: 10m

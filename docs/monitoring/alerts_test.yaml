@@ -258,3 +258,15 @@ tests:
           - {labels: '{alertname="RaftoralQueueFallsBehind", queue="behind"}', value: 1}
           - {labels: '{alertname="RaftoralQueueFills", queue="full"}', value: 1}
           - {labels: '{alertname="RaftoralQueueStands", queue="paused"}', value: 1}
+
+  - name: runs that wait for memory briefly, and then for long
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_memory_runs{cluster="c", node="n1", state="suspended"}', values: "9000+0x60"}
+      - {series: 'raftoral_engine_memory_runs{cluster="c", node="n1", state="queued"}', values: "0+0x9 50+0x2 0+0x16 400+0x30"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="RaftoralRunsWaitForMemory", alertstate="firing"}', eval_time: 12m, exp_samples: []}
+      - expr: count by (node) (ALERTS{alertname="RaftoralRunsWaitForMemory", alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{node="n1"}', value: 1}

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param branch the path of the branch, as in {@link HistoryEntry}; empty for the main one
  * @param kind "effect"; "retry", an effect that failed and will be tried again; "timer", "signal", "child", "condition" and
- *     "branches", which it waits for; "queue", in which it waits for its turn; "compute" and "code", which it runs; "blocked", if it cannot go on. Later releases may have more
+ *     "branches", which it waits for; "queue", in which it waits for its turn; "memory", if it waits for the memory budget;
+ *     "compute" and "code", which it runs; "blocked", if it cannot go on. Later releases may have more
  * @param name of the effect, signal, child, queue or computation; empty for other kinds
  * @param attempt of the effect, from 1: the one that runs, or that comes next; 0 for other kinds
  * @param since when that began
@@ -131,6 +132,7 @@ public record RunActivity(
       case "queue" -> "waits in queue " + name;
       case "compute" -> "computes " + name;
       case "code" -> "runs its code";
+      case "memory" -> "waits for memory";
       case "wait" -> "waits";
       case "blocked" -> "cannot go on" + (node.isEmpty() ? "" : " on " + node);
       default -> (kind + " " + name).stripTrailing();

@@ -300,10 +300,15 @@ public final class EngineRequests {
 
   /** What keeps the node from taking anything new, null if nothing does. */
   private @Nullable String tooMuchToDo() {
-    String held = heldBack;
+    String held = heldBack == null ? memoryRejection() : heldBack;
     return held == null && isLogFull()
         ? "the leader has more to do than it can write down, and lets running workflows go first"
         : held;
+  }
+
+  private @Nullable String memoryRejection() {
+    Runs bound = runs;
+    return bound == null ? null : bound.memory().startRejection();
   }
 
   private boolean isLogFull() {
@@ -313,7 +318,7 @@ public final class EngineRequests {
 
   /** Whether new runs are refused so that what has begun may end. */
   boolean isOverloaded() {
-    return heldBack != null || isLogFull();
+    return tooMuchToDo() != null;
   }
 
   /** How many starts were refused since there was too much to do. */

@@ -147,7 +147,7 @@ final class RunFinder {
     for (DueIndex.Sleeping sleeping : reader.dueIndex().asleep(before.toEpochMilli(), MAX_EXAMINED)) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
-        waiting.add(info);
+        waiting.add(info.withoutLargeInput());
       }
     }
     reader.awake().keySet().stream().limit(MAX_EXAMINED).forEach(waiting::add);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunReplica;
@@ -397,6 +398,25 @@ class RunMemoryTest extends Scenarios {
 
     assertDrains(three);
     assertThat(three.describe(1, "w").result()).isEqualTo("\"" + LARGE.length() + "\"");
+  }
+
+  @ParameterizedTest(name = "every node owns runs: {0}")
+  @ValueSource(booleans = {false, true})
+  void startsAreRejectedAsRetryableOnlyWhenEvictionNoLongerHelps(boolean shared) {
+    TestCluster three = cluster(shared, 100_000, this::callService);
+    int accepted = 0;
+    CompletableFuture<Answer> answer = ask(three, start("w0", LARGE));
+    while (!answer.isCompletedExceptionally() && accepted < 1_000) {
+      answer = ask(three, start("w" + ++accepted, LARGE));
+    }
+
+    assertThat(accepted).isBetween(30, 100);
+    assertThat(answer.exceptionNow())
+        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
+        .hasMessageContaining("maxRunMemoryBytes");
+    assertDrains(three);
+    assertThat(served).hasSize(accepted);
+    done(three, start("w" + accepted, LARGE));
   }
 
   @Test

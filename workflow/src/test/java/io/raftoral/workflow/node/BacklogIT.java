@@ -33,13 +33,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three processes with a capped heap and default settings accept a backlog ten times the heap, recover it after all are killed, and
- * finish it when the service returns. {@code -Draftoral.backlog.heap-mib} sets the heap; the test needs forty times as much disk.
+ * finish it when the service returns. The test needs forty times the heap on disk. The system properties {@code
+ * raftoral.backlog.heap-mib} and {@code raftoral.backlog.heaps} change the heap and the size of the backlog.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BacklogIT {
   private static final int HEAP_MIB = Integer.getInteger("raftoral.backlog.heap-mib", 128);
+  private static final long HEAPS = Long.getLong("raftoral.backlog.heaps", 10);
   private static final int INPUT_CHARS = 100_000;
-  private static final int RUNS = Math.toIntExact(10L * (HEAP_MIB << 20) / INPUT_CHARS);
+  private static final int RUNS = Math.toIntExact(HEAPS * (HEAP_MIB << 20) / INPUT_CHARS);
   private static final int CLIENT_THREADS = 16;
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -66,7 +68,7 @@ class BacklogIT {
                       }
                       return input.hashCode();
                     })
-                .withRetry(RetryPolicy.exponential(1_000_000, Duration.ofSeconds(5)).withMaxBackoff(Duration.ofSeconds(30)))
+                .withRetry(RetryPolicy.exponential(1_000_000, Duration.ofSeconds(15)).withMaxBackoff(Duration.ofSeconds(30)))
                 .call());
   }
 
@@ -167,6 +169,7 @@ class BacklogIT {
                   "-Xmx" + HEAP_MIB + "m",
                   "-XX:+ExitOnOutOfMemoryError",
                   "-XX:+UseSerialGC",
+                  "-XX:TieredStopAtLevel=1",
                   "--enable-native-access=ALL-UNNAMED",
                   "-Dorg.slf4j.simpleLogger.log.io.raftoral.workflow.failures=off",
                   "-cp",

@@ -13,6 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
+import org.springframework.util.unit.DataSize;
 
 /** Configures a node or a client from {@link RaftoralProperties}. */
 final class PropertyMapping {
@@ -88,6 +89,10 @@ final class PropertyMapping {
     TlsSource tls = certificates.source();
     if (tls != null) {
       builder.tls(tls);
+    }
+    DataSize runMemory = properties.limits().runMemory();
+    if (runMemory != null) {
+      builder.maxRunMemoryBytes(runMemory.toBytes());
     }
     if (properties.retention() != null) {
       builder.retention(properties.retention());

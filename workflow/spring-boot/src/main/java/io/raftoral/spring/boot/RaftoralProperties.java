@@ -145,6 +145,7 @@ public record RaftoralProperties(
    * @param journal how many durable operations one run may have; the same on every node
    * @param concurrentRequests how many requests the node serves at once
    * @param clients how many clients may be connected to the node
+   * @param runMemory heap budget for runs, above which they are evicted and finally starts are rejected; a quarter of the maximum heap unless set
    */
   public record Limits(
       @DefaultValue("1MB") DataSize payload,
@@ -152,7 +153,17 @@ public record RaftoralProperties(
       @DefaultValue("10000") int outstandingStarts,
       @DefaultValue("50000") int journal,
       @DefaultValue("4096") int concurrentRequests,
-      @DefaultValue("5000") int clients) {}
+      @DefaultValue("5000") int clients,
+      @Nullable DataSize runMemory) {
+    /** Binds the properties. */
+    @ConstructorBinding
+    public Limits {}
+
+    /** Creates limits with the default memory budget. */
+    public Limits(DataSize payload, int openRuns, int outstandingStarts, int journal, int concurrentRequests, int clients) {
+      this(payload, openRuns, outstandingStarts, journal, concurrentRequests, clients, null);
+    }
+  }
 
   /**
    * When the node counts as healthy.
