@@ -383,6 +383,9 @@ function Types({ statistics }: { statistics: Statistics }): JSX.Element {
         )}
       </table>
       {!statistics.index.ready && <p class="muted">The index of runs is being built: {count(statistics.index.indexed)} so far.</p>}
+      {(statistics.index.omitted ?? 0) > 0 && (
+        <p class="muted">The search index is full: these counts omit {count(statistics.index.omitted ?? 0)} older runs.</p>
+      )}
     </div>
   );
 }

@@ -24,6 +24,8 @@ export interface RunList {
   groups: NonNullable<RunPage['groups']>;
   /** How many runs the list knows so far, as long as it does not know all. */
   indexed: number | null;
+  /** Runs that the search index leaves out, all of which started before `since`. */
+  omitted: { runs: number; since: string | null } | null;
   problem: Problem | null;
   busy: boolean;
   more: () => void;
@@ -92,6 +94,7 @@ function usePages(key: string, filter: Filter, off: boolean): RunList {
     failures: first.data?.failures ?? [],
     groups: first.data?.groups ?? [],
     indexed: first.data?.index?.ready === false ? first.data.index.indexed : null,
+    omitted: first.data?.index?.omitted ? { runs: first.data.index.omitted, since: first.data.index.completeSince ?? null } : null,
     problem: problem ?? first.problem,
     busy,
     more: () => void more(),

@@ -61,6 +61,12 @@ export function Runs({ route }: { route: Route }): JSX.Element {
       {list.indexed !== null && (
         <p class="notice">This node is still looking through its runs: {count(list.indexed)} so far, and the list lacks the others.</p>
       )}
+      {list.omitted !== null && (
+        <p class="notice">
+          The search index is full. It omits {count(list.omitted.runs)} runs that started before <Time at={list.omitted.since} />. Open such a run by
+          its ID, or raise the node's <code>maxIndexBytes</code>.
+        </p>
+      )}
       <Groups groups={list.groups} filter={filter} onChange={change} />
       <Errors failures={list.failures} filter={filter} onChoose={failure => change({ failure })} />
       <BatchBar chosen={chosen} filter={filter} total={list.total} onClear={() => setChosen(new Map())} />

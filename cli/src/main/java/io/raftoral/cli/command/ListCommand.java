@@ -40,6 +40,9 @@ final class ListCommand implements Callable<Integer> {
   private static final Pattern CONDITION = Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
 
   private final Screen screen;
+
+  /** The state of the search index at the last page; null if the filter needed no index. */
+  private RunMatches.@Nullable IndexState index;
   @Mixin private final ConnectionOptions client;
 
   @Option(names = "--type", paramLabel = "TYPE", description = "Only runs of this type.")
@@ -161,6 +164,7 @@ final class ListCommand implements Callable<Integer> {
         token = page.nextPageToken();
       } while (!token.isEmpty() && runs.size() < limit);
     }
+    warnIfIncomplete();
     if (client.json()) {
       ObjectNode json = Json.object();
       ArrayNode array = json.putArray("runs");
@@ -189,7 +193,21 @@ final class ListCommand implements Callable<Integer> {
                 .withFailure(Objects.requireNonNullElse(failure, ""))
                 .withParent(Objects.requireNonNullElse(parent, ""))
                 .withEnded(Times.optional("--ended-since", endedSince), Times.optional("--ended-until", endedUntil)));
+    index = found.index();
     return new RunPage(found.matches().stream().map(RunMatches.Match::run).toList(), found.nextPageToken());
+  }
+
+  private void warnIfIncomplete() {
+    if (index != null && !index.complete()) {
+      screen
+          .err()
+          .println(
+              index.omitted() == 0
+                  ? "The search index is still being built, so runs may be missing. Try again shortly."
+                  : "The search index omits " + index.omitted() + " runs that started before " + index.completeSince()
+                      + ". Filters by --id, --type, --since, --until and one --status do not use the index, and find every run.");
+      screen.err().flush();
+    }
   }
 
   private static VariableCondition condition(String text) {

@@ -177,6 +177,7 @@ final class BatchRoutes {
     Map<String, RunSummary> found = new LinkedHashMap<>();
     Set<String> earlier = new HashSet<>();
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
+      RunRoutes.requireNoneOmitted(page);
       for (RunMatches.Match match : page.matches()) {
         RunSummary run = match.run();
         if (run.successor() == 0) {

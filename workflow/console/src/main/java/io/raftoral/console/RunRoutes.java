@@ -7,6 +7,7 @@ import io.raftoral.console.ActionRoutes.ReplicasView;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
+import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.workflow.RaftoralClient;
@@ -95,6 +96,7 @@ final class RunRoutes {
 
   /** All that match from a page on, a line for each, as they are found. */
   private HttpAnswer lines(RunMatches first, RunSearch search, String type, byte[] head, Function<RunMatches.Match, byte[]> line) {
+    requireNoneOmitted(first);
     return new HttpAnswer(
         200,
         Map.of("Content-Type", type),
@@ -110,6 +112,15 @@ final class RunRoutes {
                 }
               }
             }));
+  }
+
+  /** Rejects an export or a batch that would silently leave out matching runs. */
+  static void requireNoneOmitted(RunMatches page) {
+    if (page.index().omitted() > 0) {
+      throw ProblemException.badRequest(
+          "the search index omits " + page.index().omitted() + " older runs that may match; set startedFrom to "
+              + page.index().completeSince() + " or later, or raise the node's maxIndexBytes");
+    }
   }
 
   private HttpAnswer describe(Call call) {
@@ -245,10 +256,10 @@ final class RunRoutes {
 
 
     /** The index of runs on the node that has answered. */
-    record IndexView(boolean ready, long indexed) {
+    record IndexView(boolean ready, long indexed, long omitted, @Nullable Instant completeSince) {
       /** An index as the client says it. */
       static IndexView of(RunMatches.IndexState index) {
-        return new IndexView(index.complete(), index.runs());
+        return new IndexView(index.complete() || index.omitted() > 0, index.runs(), index.omitted(), index.completeSince());
       }
     }
 

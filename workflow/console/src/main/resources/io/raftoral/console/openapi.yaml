@@ -1207,6 +1207,8 @@ components:
       properties:
         ready: {type: boolean}
         indexed: {type: integer, format: int64, description: "Runs that it has"}
+        omitted: {type: integer, format: int64, description: "Older runs that it leaves out to stay within its heap budget; 0 if none of them could match"}
+        completeSince: {type: [string, "null"], format: date-time, description: "With omitted runs: every run that started at or after this time is indexed"}
 
     Activity:
       type: object

@@ -132,7 +132,7 @@ public final class WorkflowEngine implements StateMachine {
     Searchable searchable = new Searchable(reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
     waits = new Waits(reader, this::isAwake);
-    index = new RunIndex(config.node(), reader, searchable, runtime.nowMs());
+    index = new RunIndex(config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs());
     RunFinder finder = new RunFinder(reader, index, searchable, clock, this::runs);
     views = new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
     // What a store holds when it is opened is what survived.

@@ -31,6 +31,7 @@ import io.raftoral.workflow.client.Certificates;
 import io.raftoral.workflow.client.WatchedChannel;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.run.RetentionPolicy;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Holder;
@@ -139,7 +140,7 @@ final class NodeParts {
       MemberChanges changes = new MemberChanges(membership, group, members, founders, requestThreads::later);
       NodeEnvironment.DiskSpace given = environment.space();
       NodeEnvironment.DiskSpace room = given == null ? NodeEnvironment.DiskSpace.of(directory) : given;
-      disk = open("disk watch", new DiskWatch(directory, room, members, group, engine, transport, settings.retention() == null), DiskWatch::close);
+      disk = open("disk watch", new DiskWatch(directory, room, members, group, engine, transport, settings.retention() == null && settings.retentionRules().isEmpty()), DiskWatch::close);
       clock =
           open("clock watch", new ClockWatch(runtime, members, group, engine, transport), ClockWatch::close);
       certificates =
@@ -276,7 +277,8 @@ final class NodeParts {
         .withLimits(settings.limits())
         .withInterceptors(settings.interceptors())
         .withEnvelopes(Envelopes.of(settings.valueCodec()))
-        .withRetentionMs(settings.retention() == null ? EngineConfig.KEEP : settings.retention().toMillis());
+        .withRetention(
+            new RetentionPolicy(settings.retention() == null ? EngineConfig.KEEP : settings.retention().toMillis(), settings.retentionRules()));
   }
 
   private static NodeAssembly.Options options(NodeSettings settings) {

@@ -246,11 +246,18 @@ final class ClusterCodec {
   }
 
   static ClientProto.IndexState encode(IndexState index) {
-    return ClientProto.IndexState.newBuilder().setComplete(index.complete()).setRuns(index.runs()).build();
+    Instant since = index.completeSince();
+    return ClientProto.IndexState.newBuilder()
+        .setComplete(index.complete())
+        .setRuns(index.runs())
+        .setOmitted(index.omitted())
+        .setCompleteSinceMs(since == null ? 0 : since.toEpochMilli())
+        .build();
   }
 
   static IndexState decode(ClientProto.IndexState in) {
-    return new IndexState(in.getComplete(), in.getRuns());
+    return new IndexState(
+        in.getComplete(), in.getRuns(), in.getOmitted(), in.getOmitted() == 0 ? null : Instant.ofEpochMilli(in.getCompleteSinceMs()));
   }
 
   static ClientProto.Statistics encode(RunStatistics statistics) {

@@ -40,11 +40,11 @@ import org.slf4j.Logger;
 public final class RunIndex {
   private static final Logger LOG = QueuedLog.of(RunIndex.class);
 
-  /** More runs than this are not indexed: the newest ones are missing then, and it says that it is not complete. */
-  static final int MAX_RUNS = 20_000_000;
-
-  /** If so much has happened that was not looked at, it is quicker to read the state again. */
+  /** If more events than this are waiting, it is quicker to read the state again. A small heap budget allows fewer. */
   private static final int MAX_NEWS = 1_000_000;
+
+  /** The budget that one waiting event requires. Events take a few hundred bytes, and may have only a small share of it. */
+  private static final int BUDGET_PER_NEWS = 2_048;
 
   /** So much is taken in at once while searches wait. */
   private static final int MAX_BATCH = 5_000;
@@ -91,6 +91,8 @@ public final class RunIndex {
   private final String node;
   private final StateReader reader;
   private final Searchable searchable;
+  private final long budgetBytes;
+  private final int maxNews;
   private final RecentCounts recent;
   private final AtomicInteger waiting = new AtomicInteger();
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -108,18 +110,25 @@ public final class RunIndex {
   private volatile long read;
   private RunTable table = new RunTable();
 
+  /** Replaced together with {@link #table} when the state is read again. */
+  private volatile IndexBudget budget;
+
   /** The greatest number of a run that the apply thread has told of. */
   private long newest;
 
   /**
    * An index of what {@code reader} reads.
    *
+   * @param budgetBytes how much heap it may take
    * @param nowMs from when on it counts what happens
    */
-  public RunIndex(String node, StateReader reader, Searchable searchable, long nowMs) {
+  public RunIndex(String node, StateReader reader, Searchable searchable, long budgetBytes, long nowMs) {
     this.node = node;
     this.reader = reader;
     this.searchable = searchable;
+    this.budgetBytes = budgetBytes;
+    budget = new IndexBudget(budgetBytes);
+    maxNews = (int) Math.min(MAX_NEWS, budgetBytes / BUDGET_PER_NEWS);
     recent = new RecentCounts(nowMs);
   }
 
@@ -174,7 +183,7 @@ public final class RunIndex {
     if (queue != null) {
       // Beyond the bound all that counts is that something was missed.
       int before = waiting.getAndIncrement();
-      if (before < MAX_NEWS || event instanceof News.Asked) {
+      if (before < maxNews || event instanceof News.Asked) {
         queue.add(event);
       } else {
         waiting.decrementAndGet();
@@ -222,9 +231,12 @@ public final class RunIndex {
         } finally {
           lock.writeLock().unlock();
         }
-        if (table.isSparse()) {
+        if (budget.isExceededBy(table)) {
+          replace(budget.trim(table));
+        } else if (table.isSparse()) {
           replace(table.sorted());
         }
+        again |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRuns());
         built = again;
         if (again) {
           missed = false;
@@ -254,7 +266,7 @@ public final class RunIndex {
       if (event instanceof News.Began began
           && !table.isNext(began.info().run())
           && !table.has(began.info().run())
-          && table.size() + older.size() < MAX_RUNS) {
+          && budget.admits(began.info().startedMs(), 0)) {
         older.add(row(began.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
@@ -276,11 +288,10 @@ public final class RunIndex {
   /** Adds the runs that have begun. */
   private void begin(List<News> batch) {
     for (News event : batch) {
-      if (event instanceof News.Began began && table.size() < MAX_RUNS && table.isNext(began.info().run())) {
+      if (event instanceof News.Began began && table.isNext(began.info().run())) {
         table.append(row(began.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
-    complete &= table.size() < MAX_RUNS;
   }
 
   /** Returns whether the state has to be read again. */
@@ -302,12 +313,17 @@ public final class RunIndex {
     long beganNs = System.nanoTime();
     complete = false;
     read = 0;
+    IndexBudget limit = new IndexBudget(budgetBytes);
+    budget = limit;
+    // The old table is out of date, and both together could exceed the budget.
+    replace(new RunTable());
     RunTable found = new RunTable();
     int[] slot = {0};
     long[] next = {0};
     boolean[] more = {true};
     while (more[0] && !stopped) {
       int[] part = {0};
+      RunTable into = found;
       more[0] = false;
       reader.runs(
           slot[0],
@@ -319,21 +335,25 @@ public final class RunIndex {
               more[0] = true;
               return false;
             }
-            gather(found, info, head);
+            gather(into, info, head);
             return true;
           });
+      if (limit.isExceededBy(found)) {
+        found = limit.trim(found);
+      }
       read = found.size();
       Thread.sleep(1);
     }
     RunTable sorted = found.sorted();
     replace(sorted);
-    complete = sorted.size() < MAX_RUNS;
+    complete = true;
     LOG.info("{}: {} runs are indexed, after {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
   }
 
   private void gather(RunTable found, RunInfo info, RunHead head) {
-    if (found.size() < MAX_RUNS) {
-      found.append(row(info, head.status(), head.status().ended() ? head.endedMs() : 0, failure(info, head), head.release()));
+    long endedMs = head.status().ended() ? head.endedMs() : 0;
+    if (budget.admits(info.startedMs(), endedMs)) {
+      found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
     }
   }
 
@@ -378,7 +398,19 @@ public final class RunIndex {
 
   /** What the index is made of at present. */
   public IndexState state() {
-    return new IndexState(complete, complete ? table.live() : read);
+    return state(RunSearch.ALL);
+  }
+
+  /** The same, as far as it concerns a search. */
+  private IndexState state(RunSearch search) {
+    IndexBudget limit = budget;
+    if (!complete) {
+      return new IndexState(false, read);
+    }
+    int runs = table.live();
+    return limit.affects(search)
+        ? new IndexState(false, runs, Math.max(1, reader.storedRuns() - runs), limit.completeSince())
+        : new IndexState(true, runs);
   }
 
   /**
@@ -429,7 +461,7 @@ public final class RunIndex {
         }
       }
     }
-    return new RunMatches(found, more && place != null ? place.token() : "", total, examined, state(), failures, groups);
+    return new RunMatches(found, more && place != null ? place.token() : "", total, examined, state(search), failures, groups);
   }
 
   private Lookup.Found lookUp(

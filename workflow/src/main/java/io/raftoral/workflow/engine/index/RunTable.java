@@ -26,6 +26,12 @@ final class RunTable {
   private static final RunStatus[] STATUSES = RunStatus.values();
   private static final int[] NO_VALUES = {};
 
+  /** A failure text of the maximum length, with its entries in the maps. */
+  private static final int FAILURE_BYTES = 400;
+
+  /** The sum of the columns that every row has. */
+  private static final int ROW_BYTES = 4 * Long.BYTES + 4 * Integer.BYTES + 2 * Short.BYTES + 2;
+
   /** A run that is to be found. */
   record Row(
       long run,
@@ -110,6 +116,13 @@ final class RunTable {
   /** How many runs there are. */
   int live() {
     return size - gone;
+  }
+
+  /** The heap that the table takes, approximately. */
+  long bytes() {
+    long columns = values.values().stream().mapToLong(column -> (long) Integer.BYTES * column.length).sum();
+    return (long) ROW_BYTES * runs.length + (long) Integer.BYTES * newest.rows.length + ids.length + columns + valueTexts.bytes()
+        + (long) FAILURE_BYTES * failureTexts.size();
   }
 
   /** Whether most rows stand for nothing any more. */
@@ -266,7 +279,11 @@ final class RunTable {
 
   /** The run is not kept any more. */
   void remove(long run) {
-    int row = Arrays.binarySearch(runs, 0, size, run);
+    removeRow(Arrays.binarySearch(runs, 0, size, run));
+  }
+
+  /** Removes a row, also from a table that is not sorted yet. Does nothing for a negative number. */
+  void removeRow(int row) {
     if (row >= 0 && !isGone(row)) {
       count(row, -1);
       statuses[row] = GONE;

@@ -30,6 +30,11 @@ final class ValueTexts {
     return size;
   }
 
+  /** The heap that the texts take. */
+  long bytes() {
+    return bytes.length + (long) Integer.BYTES * (ends.length + numbers.length);
+  }
+
   /** The number of a text; {@link #NONE} of an empty one, and of one for which there is no room. */
   int number(String json) {
     byte[] text = json.getBytes(StandardCharsets.UTF_8);

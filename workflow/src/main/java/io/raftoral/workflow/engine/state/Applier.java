@@ -410,7 +410,8 @@ public final class Applier {
     int slot = KeyLayout.slot(d.workflowId());
     boolean known = writer.info(slot, d.run()) != null;
     if (known) {
-      writer.batch.put(
+      // Not straight into the batch: the run may be finished, and deleting it must see this key.
+      writer.put(
           keys.divergence(slot, d.run(), d.divergence().node()), WireCodec.encode(d.divergence()).toByteArray());
     }
     writer.events.add(

@@ -46,7 +46,7 @@ public final class ExpiryScan {
   /** Examines up to {@code limit} more runs that ended before {@code beforeMs}. Runs that an open run may still need are left out. */
   public Batch next(long beforeMs, int limit) {
     // Runs that end later get a time from the applied clock on, which lags behind the caller's.
-    long settledMs = Math.min(beforeMs, meta().clockMs());
+    long settledMs = Math.min(beforeMs, reader.storedMeta().clockMs());
     List<Command.Ref> expired = new ArrayList<>();
     int examined = 0;
     while (examined < limit && slot < KeyLayout.SLOTS) {
@@ -69,13 +69,8 @@ public final class ExpiryScan {
 
   /** A counter that grows by one for each run that finishes, and does not shrink when runs are deleted. */
   public long finishedRuns() {
-    Applier.Meta meta = meta();
+    Applier.Meta meta = reader.storedMeta();
     return meta.nextRun() - meta.openRuns();
-  }
-
-  private Applier.Meta meta() {
-    byte[] stored = reader.get(reader.keys.meta());
-    return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
   }
 
   private List<byte[]> keys(long beforeMs, int limit) {

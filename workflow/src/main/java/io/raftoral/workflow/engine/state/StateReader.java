@@ -77,6 +77,18 @@ public sealed class StateReader permits StateWriter {
     }
   }
 
+  /** The totals of the applied state. */
+  final Applier.Meta storedMeta() {
+    byte[] stored = get(keys.meta());
+    return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
+  }
+
+  /** How many runs the state holds, open and finished. */
+  public long storedRuns() {
+    Applier.Meta meta = storedMeta();
+    return meta.openRuns() + meta.endedRuns();
+  }
+
   final void each(KeyLayout.Range range, BiConsumer<byte[], byte[]> visitor) {
     scan(
         range,

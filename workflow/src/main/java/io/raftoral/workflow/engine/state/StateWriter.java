@@ -58,6 +58,9 @@ final class StateWriter extends StateReader {
   /** Ranges that the batch has deleted: their ends by their beginnings. They do not overlap, and stay empty. */
   private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
 
+  /** A run with more keys is deleted with a range tombstone. */
+  private static final int MAX_POINT_DELETES = 128;
+
   /** Open runs by number, least recently used first. Those that the batch has changed are among them until it is written. */
   private final Map<Long, OpenRun> cached = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -212,7 +215,21 @@ final class StateWriter extends StateReader {
     }
   }
 
-  private void deleteRange(KeyLayout.Range range) {
+  /**
+   * Deletes the keys of a run. A few are deleted one by one: every range tombstone makes RocksDB sort all others in its write buffer again at
+   * the next read, which is quadratic under a steady load of deletions.
+   *
+   * @param unwritten whether the open batch may hold keys of the range that a scan does not see
+   */
+  private void deleteRange(KeyLayout.Range range, boolean unwritten) {
+    if (!unwritten) {
+      List<byte[]> found = new ArrayList<>();
+      scan(range, (key, _) -> found.add(key) && found.size() <= MAX_POINT_DELETES);
+      if (found.size() <= MAX_POINT_DELETES) {
+        found.forEach(this::delete);
+        return;
+      }
+    }
     written.removeAll(range);
     deleted.put(range.from(), range.to());
     batch.deleteRange(range.from(), range.to());
@@ -286,7 +303,7 @@ final class StateWriter extends StateReader {
             });
         // A range that was deleted costs every later read of the store something, until its files are merged.
         if (any[0]) {
-          deleteRange(timers);
+          deleteRange(timers, true);
         }
       }
     }
@@ -562,9 +579,9 @@ final class StateWriter extends StateReader {
       }
       removed.add(ref.run());
       // Its variables and branches, if it was changed by this very batch.
-      changed.remove(ref.run());
+      boolean unwritten = changed.remove(ref.run()) != null;
       batch.delete(keys.ended(ref.slot(), head.endedMs(), ref.run()));
-      deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1));
+      deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
       meta = meta.more(0, -1, 0);
     }
     return removed;
