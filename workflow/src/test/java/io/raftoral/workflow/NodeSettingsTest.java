@@ -79,6 +79,7 @@ class NodeSettingsTest {
     assertRefused(valid().clientTimeout(Duration.ZERO)).hasMessageContaining("clientTimeout");
     assertRefused(valid().maxPayloadBytes(0)).hasMessageContaining("maxPayloadBytes must be 1024 to 2097152, but is 0");
     assertRefused(valid().maxJournal(99)).hasMessageContaining("maxJournal must be 100 to 1000000, but is 99");
+    assertRefused(valid().maxRunMemoryBytes(64)).hasMessageContaining("maxRunMemoryBytes must be at least 1048576, but is 64");
     assertRefused(valid().maxConcurrentRequests(0)).hasMessageContaining("maxConcurrentRequests");
   }
 

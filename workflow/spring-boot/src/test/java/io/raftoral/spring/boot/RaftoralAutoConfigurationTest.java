@@ -108,6 +108,13 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
+  void theMemoryBudgetReachesTheNode() {
+    application()
+        .withPropertyValues("raftoral.limits.run-memory=2KB")
+        .run(context -> assertThat(advice(context.getStartupFailure())).contains("must be at least 1048576, but is 2048"));
+  }
+
+  @Test
   void whoRenamesTheApplicationIsToldTheNameOfTheCluster() {
     application().run(context -> assertThat(context).hasNotFailed());
     application()
