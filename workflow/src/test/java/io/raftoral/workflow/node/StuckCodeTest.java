@@ -89,6 +89,25 @@ class StuckCodeTest {
   }
 
   @Test
+  void shadowsOfATerminatedRunAreReportedToo() throws InterruptedException {
+    CountDownLatch everywhere = new CountDownLatch(3);
+    WorkflowType<String, String> type =
+        type(
+            (_, _) -> {
+              everywhere.countDown();
+              return released.join();
+            });
+    try (TestCluster cluster = new TestCluster(directory, 3, type).startAll()) {
+      WorkflowHandle<String> run = cluster.leader().client().start(type, "w", "");
+      everywhere.await();
+      run.terminate("it is stuck");
+      cluster.nodes().forEach(node -> awaitProblems(node, "leaked-threads"));
+      released.complete("");
+      cluster.nodes().forEach(node -> awaitProblems(node));
+    }
+  }
+
+  @Test
   void aTerminatedRunThatBlocksInterruptiblyIsInterrupted() throws InterruptedException {
     CountDownLatch ended = new CountDownLatch(1);
     WorkflowType<String, String> type =

@@ -477,12 +477,17 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Ends the thread at its next operation. */
-  void die() {
-    journal.drop();
+  /** Has the thread reported as leaked unless it ends soon. */
+  void expectEnd() {
     if (thread != null && !abandoned) {
       thread.discard(!effects.occupiesThread());
     }
+  }
+
+  /** Ends the thread at its next operation. */
+  void die() {
+    journal.drop();
+    expectEnd();
     effects.die();
     wakeUp();
   }

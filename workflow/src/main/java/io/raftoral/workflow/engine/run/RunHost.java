@@ -415,6 +415,10 @@ final class RunHost {
         dismiss("the run is over");
       }
       dismissIfThrough();
+      if (current != null) {
+        // The watchdog no longer sees this run, so a shadow that loops would otherwise go unreported.
+        current.branches().forEach(Branch::expectEnd);
+      }
     }
   }
 
