@@ -122,6 +122,14 @@ groups:
           summary: "Queue {{ $labels.queue }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full: a full one refuses starts"
           action: "raftoral queue describe {{ $labels.queue }} says what holds it back. Let more begin, or more wait, with raftoral queue put."
 
+      - alert: RaftoralNodeUnavailable
+        expr: max by (cluster, node, kind) (raftoral_health_problem{severity="unavailable"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} cannot execute workflows: {{ $labels.kind }}"
+          action: "raftoral cluster status names the cause and what to do. Degraded nodes raise RaftoralWarns instead."
+
       - alert: RaftoralRunsStuck
         expr: raftoral_engine_runs_stuck > 0
         for: 10m

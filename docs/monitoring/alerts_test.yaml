@@ -36,6 +36,7 @@ tests:
       - {series: 'raftoral_engine_runs_blocked_longest_seconds{cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_engine_divergences_last_seconds{cluster="c", node="n1"}', values: "90000+60x600"}
       - {series: 'raftoral_engine_runs_stuck{cluster="c", node="n1"}', values: "0+0x600"}
+      - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="mail"}', values: "30+0x600"}
       - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="mail"}', values: "0+9x600"}
@@ -75,6 +76,7 @@ tests:
       - {series: 'raftoral_engine_runs_blocked_longest_seconds{cluster="c", node="n1", instance="a"}', values: "_x30 0+60x299 stale"}
       - {series: 'raftoral_engine_divergences_last_seconds{cluster="c", node="n1", instance="a"}', values: "_x30 30+0x299 stale"}
       - {series: 'raftoral_engine_runs_stuck{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
+      - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_warnings{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", instance="a", queue="mail"}', values: "_x30 30+0x299 stale"}
@@ -105,6 +107,7 @@ tests:
       - {series: 'raftoral_engine_runs_blocked_longest_seconds{cluster="c", node="n1", instance="b"}', values: "_x331 0+60x299 stale"}
       - {series: 'raftoral_engine_divergences_last_seconds{cluster="c", node="n1", instance="b"}', values: "_x331 30+0x299 stale"}
       - {series: 'raftoral_engine_runs_stuck{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
+      - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_warnings{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", instance="b", queue="mail"}', values: "_x331 30+0x299 stale"}
@@ -135,6 +138,7 @@ tests:
       - {series: 'raftoral_engine_runs_blocked_longest_seconds{cluster="d", node="n1", instance="a"}', values: "_x30 0+60x599 stale"}
       - {series: 'raftoral_engine_divergences_last_seconds{cluster="d", node="n1", instance="a"}', values: "_x30 30+0x599 stale"}
       - {series: 'raftoral_engine_runs_stuck{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
+      - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_warnings{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_schedules_failing{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_queue_waiting{cluster="d", node="n1", instance="a", queue="mail"}', values: "_x30 30+0x599 stale"}
@@ -167,6 +171,7 @@ tests:
           - {labels: '{alertname="RaftoralNoLeader"}', value: 2}
           - {labels: '{alertname="RaftoralNodeIdle"}', value: 2}
           - {labels: '{alertname="RaftoralNodeMissing"}', value: 2}
+          - {labels: '{alertname="RaftoralNodeUnavailable"}', value: 2}
           - {labels: '{alertname="RaftoralPaused"}', value: 2}
           - {labels: '{alertname="RaftoralQueueStands"}', value: 2}
           - {labels: '{alertname="RaftoralRunsBlocked"}', value: 2}
@@ -191,6 +196,7 @@ tests:
           - {labels: '{alertname="RaftoralNoLeader"}', value: 2}
           - {labels: '{alertname="RaftoralNodeIdle"}', value: 2}
           - {labels: '{alertname="RaftoralNodeMissing"}', value: 2}
+          - {labels: '{alertname="RaftoralNodeUnavailable"}', value: 2}
           - {labels: '{alertname="RaftoralPaused"}', value: 2}
           - {labels: '{alertname="RaftoralQueueStands"}', value: 2}
           - {labels: '{alertname="RaftoralRunsBlocked"}', value: 2}
