@@ -71,7 +71,7 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    * @throws ConfigurationException if {@code outside} is no {@link MessageWindowChatMemory}: see {@link #memory(Supplier)}
    */
   public ChatMemory memory(ChatMemory outside) {
-    return outside instanceof RunMemory ? outside : new RunMemory(outside, RunMemory.like(outside), models);
+    return outside instanceof RunChatMemory ? outside : new RunChatMemory(outside, RunChatMemory.like(outside), models);
   }
 
   /**
@@ -81,7 +81,7 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
    */
   @AllowNondeterminism(reason = "each run has its own", callees = true)
   public ChatMemory memory(Supplier<? extends ChatMemory> fresh) {
-    return new RunMemory(fresh.get(), fresh, models);
+    return new RunChatMemory(fresh.get(), fresh, models);
   }
 
   /** A memory that belongs to the run and keeps its last 20 messages. */

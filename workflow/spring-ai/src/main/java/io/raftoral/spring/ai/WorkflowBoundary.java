@@ -108,7 +108,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
       for (Field field : type.getDeclaredFields()) {
         if (advisor instanceof MemoryAdvisor
             && ChatMemory.class.isAssignableFrom(field.getType())
-            && !(value(field, advisor) instanceof RunMemory)) {
+            && !(value(field, advisor) instanceof RunChatMemory)) {
           throw new IllegalStateException(
               advisor.getName() + " keeps messages in a ChatMemory that all runs and nodes share: take the ChatMemory as a parameter of the"
                   + " workflow's constructor, or memory() of a DurableChat, and make the advisor there; then it belongs to the run");

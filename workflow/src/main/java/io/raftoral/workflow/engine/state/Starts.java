@@ -31,7 +31,7 @@ final class Starts {
 
   /** An id stands for one run: starting it again finds that run. */
   void start(Command.Start start) {
-    RunInfo found = findWithInput(start.workflowId());
+    RunInfo found = withInput(writer.info(start.workflowId()));
     if (found == null) {
       begin(start, null);
     } else {
@@ -42,7 +42,7 @@ final class Starts {
   /** The run before may give way to a new one, and either gets the signal. */
   void startAgain(Command.StartAgain again) {
     Command.Start start = again.start();
-    RunInfo found = findWithInput(start.workflowId());
+    RunInfo found = withInput(writer.info(start.workflowId()));
     boolean known = found != null && signals.knows(found, again.requestId());
     if (found == null || !known && givesWay(found, again.reuse())) {
       Applied.Reception refusal = again.queue() == null ? null : queues.refusal(again.queue());
@@ -64,8 +64,7 @@ final class Starts {
     }
   }
 
-  private @Nullable RunInfo findWithInput(String workflowId) {
-    RunInfo found = writer.info(workflowId);
+  private @Nullable RunInfo withInput(@Nullable RunInfo found) {
     return found == null ? null : writer.withInput(found);
   }
 
@@ -164,7 +163,7 @@ final class Starts {
    * batches differ from node to node.
    */
   void restart(Command.Restart r) {
-    RunInfo source = findWithInput(r.workflowId());
+    RunInfo source = withInput(writer.info(r.workflowId()));
     OpenRun open = source == null ? null : writer.open(source);
     Applied.Reception reception;
     if (source == null) {

@@ -19,7 +19,7 @@ import org.springframework.ai.chat.messages.Message;
  * A memory that belongs to the run. It is not recorded: whenever a run is built anew, its code says the same again, with the recorded
  * answers. Outside of workflows it is the memory that the application has.
  */
-final class RunMemory implements ChatMemory {
+final class RunChatMemory implements ChatMemory {
   private final ChatMemory outside;
   private final Supplier<? extends ChatMemory> fresh;
   private final ModelCalls calls;
@@ -32,7 +32,7 @@ final class RunMemory implements ChatMemory {
    *
    * @param fresh makes an empty one for each run
    */
-  RunMemory(ChatMemory outside, Supplier<? extends ChatMemory> fresh, ModelCalls calls) {
+  RunChatMemory(ChatMemory outside, Supplier<? extends ChatMemory> fresh, ModelCalls calls) {
     this.outside = outside;
     this.fresh = fresh;
     this.calls = calls;
@@ -66,7 +66,7 @@ final class RunMemory implements ChatMemory {
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    present().add(conversation, ModelCalls.areRecorded() ? calls.keep(messages, RunMemory::besideTexts) : messages);
+    present().add(conversation, ModelCalls.areRecorded() ? calls.keep(messages, RunChatMemory::besideTexts) : messages);
   }
 
   /** Large media are remembered by reference, so that the messages fit into the input of the next run. */
