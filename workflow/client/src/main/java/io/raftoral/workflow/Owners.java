@@ -11,8 +11,8 @@ public final class Owners {
   public static final Owners LEADER = new Owners("leader");
 
   /**
-   * Each node acts for about the same number of them. When one dies, the others take over its share; what they do themselves is not
-   * touched, but a leader that freezes or is cut off may have their side effects interrupted once. Side effects of different workflows
+   * Each node acts for about the same number of them. When one dies, the others take over its share and continue their own work.
+   * Long-running side effects survive a pause of up to two election timeouts on any node. Side effects of different workflows
    * then run in different processes: they share no locks, caches or sessions.
    */
   public static final Owners EVERY_NODE = new Owners("every-node");

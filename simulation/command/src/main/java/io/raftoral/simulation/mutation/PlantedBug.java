@@ -80,6 +80,18 @@ public enum PlantedBug {
   NEW_LEADER_TAKES_AT_ONCE(
       "a new leader hands workflows to others without regard to permits that the one before has given",
       Profile.OWNERS, new CallAnswers(Names.OWNERS + "Grants", "elected", "nanoTime", 0)),
+  GRACE_IGNORED(
+      "a slot is reassigned while its owner relies on a grace period",
+      Profile.OWNERS, new Returns(Names.OWNERS + "Grants", "mayRelyOnGrace", 0)),
+  GRACE_OUTLIVES_SILENCE(
+      "a grace period lasts longer than the silence after which its slot is reassigned",
+      Profile.OWNERS, new CallAnswers(Names.OWNERS + "Permit", "grace", "graceMs", 60_000)),
+  GRACE_KEPT_WHEN_ISOLATED(
+      "an owner keeps its grace period although the others take it for dead",
+      Profile.OWNERS, new Returns(Names.OWNERS + "Permit", "isIsolated", 0)),
+  GRACE_NOT_INHERITED(
+      "a new leader removes the marks of grace periods that its predecessor granted",
+      Profile.OWNERS, new Skips(Names.OWNERS + "GraceMarks", "inherit")),
   VOTERS_SILENCE_IGNORED(
       "a new leader and its voters forget that they have followed another one until now",
       Profile.OWNERS, new Returns(Names.RAFT + "Elections", "quietTicks", 1_000_000)),
