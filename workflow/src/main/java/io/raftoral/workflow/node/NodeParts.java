@@ -30,12 +30,15 @@ import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.client.Certificates;
 import io.raftoral.workflow.client.WatchedChannel;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.owners.PermitTimes;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.engine.run.RetentionPolicy;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -126,7 +129,7 @@ final class NodeParts {
       transport.wallClock(environment.wallClock());
       driver = replication.driver();
       group = replication.group();
-      engine.courier((node, request) -> members.ask(node, request, settings.electionTimeout().toMillis() / 2));
+      engine.courier((node, request) -> members.ask(node, request, timeoutMs(request, settings.electionTimeout())));
       engine.bind(group);
       engine.ownership().observe(new TransportConnections(transport));
 
@@ -256,6 +259,11 @@ final class NodeParts {
     return known != null && known.watches(channel)
         ? known
         : watched.compute(node, (_, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
+  }
+
+  /** A late response to a lease renewal still extends the grace period, so it is awaited for that long. */
+  private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
+    return request instanceof Request.AskPermit ? new PermitTimes(electionTimeout.toMillis()).graceMs() : electionTimeout.toMillis() / 2;
   }
 
   private RequestChannel controlChannel(long node) {

@@ -109,6 +109,22 @@ class GracePeriodTest {
   }
 
   @Test
+  void anOwnerThatHasNotAppliedTheLossOfItsIdleSlotsKeepsItsGracePeriod() {
+    form();
+    String id = longRunningOn(2);
+
+    isolate(2);
+    cluster.advance(1_200);
+    cluster.cut.clear();
+    cluster.advance(3_000);
+    reconnect(2);
+    cluster.advance(5_000);
+
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(executions(id)).containsExactly("n2");
+  }
+
+  @Test
   void noEffectStartsDuringTheGracePeriod() {
     form();
     String id = longRunningOn(2);

@@ -11,8 +11,8 @@ public interface Courier {
   Courier NONE = (node, request) -> CompletableFuture.failedFuture(new IllegalStateException("no way leads to node " + node));
 
   /**
-   * Asks another node. Fails if there is no answer in a time that is short beside an election timeout; the request may arrive all the
-   * same, also later.
+   * Asks another node. Fails if there is no response in time: half an election timeout, or up to the grace period for a lease
+   * renewal. The request may arrive all the same, also later.
    */
   CompletableFuture<Answer> ask(long node, Request.OfOwner request);
 }

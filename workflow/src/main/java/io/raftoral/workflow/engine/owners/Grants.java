@@ -309,6 +309,8 @@ final class Grants {
     heard.put(holder, known.answered(gift != null && !gift.of().isEmpty()));
     boolean othersBusy = known.question.closing() && present(Request.AskPermit::busy).stream().anyMatch(other -> !other.equals(holder));
     BitSet grace = marks.grantable(longRunning, owners.marked());
+    // Some may have been taken since the request, and the process may not have applied that.
+    grace.and(owners.slots(holder));
     return gift == null
         ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace)
         : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of(), othersBusy, grace);

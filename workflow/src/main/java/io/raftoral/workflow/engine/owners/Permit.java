@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * still while a machine is suspended, the other one may be set back. And it counts only once this process has applied the version of
  * the table of owners that the leader has named: it may say that others have got the workflows. See {@code docs/spec}.
  *
- * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which counts in the same way. It lets running effects
+ * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which also counts from the request. It lets running effects
  * continue, but lets none start. Rule <b>Isolated</b>: a process that has lost its connections to {@link Grants#WITNESSES} members gives
  * up its grace period, because they may take it for dead.
  *
@@ -102,6 +102,12 @@ public final class Permit {
   private volatile @Nullable Granted granted;
 
   private volatile @Nullable Granted coming;
+
+  /**
+   * The newest response, whatever version it names. Its grace period counts at once, because the leader grants one only in slots that
+   * this process still owns. So an apply backlog interrupts no long-running effect.
+   */
+  private volatile @Nullable Granted latest;
 
   /**
    * What the leader has answered.
@@ -198,6 +204,7 @@ public final class Permit {
 
   /** Returns whether it counts already. */
   private synchronized boolean granted(Granted now) {
+    latest = newer(latest, now);
     boolean counts = now.version <= appliedVersion.getAsLong();
     // What waited may count by now, and would be lost with the next one that has to wait.
     granted = newestThatCounts();
@@ -229,7 +236,7 @@ public final class Permit {
 
   /** Returns the current grace period, which may have expired. While effects run, call this often enough to notice isolation. */
   public Grace grace() {
-    Granted now = newestThatCounts();
+    Granted now = latest;
     if (isIsolated()) {
       isolatedNanos = runtime.nanoTime();
     }

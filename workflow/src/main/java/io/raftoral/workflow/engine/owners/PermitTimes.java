@@ -75,7 +75,7 @@ public record PermitTimes(long electionMs) {
   }
 
   /** For how long after a renewal request long-running effects may continue: the pause, and time for a renewal before and after it. */
-  long graceMs() {
+  public long graceMs() {
     return toleratedPauseMs() + electionMs;
   }
 
