@@ -34,6 +34,13 @@ class PlantedBugTest {
   }
 
   @Test
+  void aSlotThatMovesDuringItsGracePeriodIsFoundSoon() {
+    try (WorkerJvm worker = new WorkerJvm(Profile.OWNERS)) {
+      assertThat(PlantedBug.GRACE_IGNORED.find(worker, 100)).isNotNull();
+    }
+  }
+
+  @Test
   void promiseBeforeItIsDurableIsFoundAndIsGoneAfterwards() {
     try (WorkerJvm worker = new WorkerJvm(Profile.SWARM)) {
       assertThat(PlantedBug.PROMISE_BEFORE_DURABLE.find(worker, 20))
