@@ -127,6 +127,9 @@ public final class Transactions extends WorkflowStarts {
    * should do nothing but read and write this database. Any other exception rolls back and reaches the caller; it is not recorded, and
    * the effect's next attempt runs the body again.
    *
+   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled back. This method then waits for the codec,
+   * for as long as the side effect may run, and runs the body again.
+   *
    * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the workflow waits for the commit. If the
    * commit or an after-commit hook throws, this method checks by the key whether the transaction committed, and returns the outcome if so.
    *
@@ -166,6 +169,8 @@ public final class Transactions extends WorkflowStarts {
               + " put both into one, or into two effects");
     }
     String key = StepKey.of(effect.operationKey());
+    CodecWait codec = new CodecWait(envelopes, name);
+    var _ = codec.awaitEncryption();
     Patience again = new Patience(patience);
     // A framework may have more to write when its transaction ends, so that does not end here.
     boolean claims = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
@@ -195,7 +200,9 @@ public final class Transactions extends WorkflowStarts {
           throw explained("the transaction of " + name, failed);
         }
       } catch (Exception failed) {
-        if (isFinal(failed, again) && (claiming || !isRecorded(key))) {
+        if (CodecWait.isEncryptionFailure(failed) && codec.awaitEncryption()) {
+          again = new Patience(patience);
+        } else if (isFinal(failed, again) && (claiming || !isRecorded(key))) {
           throw failed;
         }
       }
@@ -318,11 +325,11 @@ public final class Transactions extends WorkflowStarts {
               + " delete its row in raftoral_steps to run it again");
     }
     String what = "the recorded outcome of " + name;
-    return (T) Payloads.ofRequests().decode(what, type, envelopes.open(what, outcome.getBytes(StandardCharsets.UTF_8)));
+    return (T) Payloads.ofRequests().decode(what, type, new CodecWait(envelopes, name).decrypt(what, outcome.getBytes(StandardCharsets.UTF_8)));
   }
 
   private boolean mayPass(Exception failure) {
-    return SqlFailures.mayPass(failure) || scope.mayPass(failure);
+    return SqlFailures.mayPass(failure) || scope.mayPass(failure) || CodecWait.isEncryptionFailure(failure);
   }
 
   private static TransactionFailedException explained(String what, Exception failed) {

@@ -80,6 +80,11 @@ public final class Envelopes {
     return message.contains(CANNOT_ENCRYPT) || message.contains(CANNOT_DECRYPT);
   }
 
+  /** Whether the codec failed to encrypt a value, as opposed to decrypting one. */
+  public static boolean isEncryptionFailure(PayloadException failure) {
+    return String.valueOf(failure.getMessage()).startsWith("a value" + CANNOT_ENCRYPT);
+  }
+
   /** Whether {@link #open} failed because the codec is broken, and not because a working codec rejected the value. */
   public static boolean isCodecOutage(PayloadException failure) {
     return failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
