@@ -65,7 +65,7 @@ final class Commands {
     this.clock = clock;
     this.types = types;
     this.capabilities = capabilities;
-    restarts = new RestartCommands(this, reader, clock);
+    restarts = new RestartCommands(this, reader, clock, config.envelopes());
   }
 
   /** The run that a start finds; null if there is none of its id yet, and for all other requests. */
@@ -285,7 +285,7 @@ final class Commands {
         && head.status().ended()
         && head.status() != RunStatus.CONTINUED_AS_NEW
         && (again.reuse() == IdReuse.IF_ENDED || head.status() != RunStatus.COMPLETED)
-        && known.origin().parent() == RunInfo.Origin.NOBODY
+        && !reader.dueIndex().hasOpenParent(known)
         && !reader.request(known, again.requestId()).known();
   }
 

@@ -2,15 +2,20 @@ package io.raftoral.workflow.engine;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.run.GroupClock;
+import io.raftoral.workflow.engine.run.Reencryption;
 import io.raftoral.workflow.engine.state.BranchPath;
 import io.raftoral.workflow.engine.state.Command;
 import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.Outcome.Reencrypted;
 import io.raftoral.workflow.engine.state.RunHead;
 import io.raftoral.workflow.engine.state.RunInfo;
 import io.raftoral.workflow.engine.state.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
@@ -28,11 +33,13 @@ final class RestartCommands {
   private final Commands commands;
   private final StateReader reader;
   private final GroupClock clock;
+  private final Envelopes envelopes;
 
-  RestartCommands(Commands commands, StateReader reader, GroupClock clock) {
+  RestartCommands(Commands commands, StateReader reader, GroupClock clock, Envelopes envelopes) {
     this.commands = commands;
     this.reader = reader;
     this.clock = clock;
+    this.envelopes = envelopes;
   }
 
   /** What is taken over of a journal. */
@@ -48,7 +55,12 @@ final class RestartCommands {
     /** The last position of the main branch that has forked others which are not joined yet. */
     private long forkedAt = JOINED;
 
+    private final Reencryption reencryption;
     private long bytes;
+
+    Copy(Reencryption reencryption) {
+      this.reencryption = reencryption;
+    }
 
     void passes(BranchPath branch, long position, Outcome outcome) {
       if (branch.equals(BranchPath.MAIN) && (outcome instanceof Outcome.Forked || outcome instanceof Outcome.Joined)) {
@@ -57,15 +69,26 @@ final class RestartCommands {
     }
 
     void add(RunInfo source, BranchPath branch, JournalEntry entry) {
-      ByteString encoded = ByteString.copyFrom(entry.outcome().encode());
+      ByteString encoded = ByteString.copyFrom(reencryption.outcome(entry.outcome()).encode());
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       count(source, encoded.size());
     }
 
-    void add(RunInfo source, InboxEntry signal) {
+    void add(RunInfo source, InboxEntry stored) {
+      InboxEntry signal = reencryption.signal(stored);
       signals.put(signal.sequence(), signal);
       count(source, signal.value().length);
+    }
+
+    /** Returns the re-encrypted input if the command has space for it; otherwise the new run keeps the stored one. */
+    byte[] replacementOfInput(byte[] stored) {
+      byte[] replacement = reencryption.replacementOfInput(stored);
+      if (bytes + replacement.length > MAX_BYTES) {
+        return Reencrypted.UNCHANGED;
+      }
+      bytes += replacement.length;
+      return replacement;
     }
 
     private void count(RunInfo source, int more) {
@@ -86,6 +109,14 @@ final class RestartCommands {
   }
 
   Command restart(Request.Restart asked) {
+    try {
+      return command(asked);
+    } catch (PayloadException codecOutage) {
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, asked.shown() + " was not taken: " + codecOutage.getMessage());
+    }
+  }
+
+  private Command command(Request.Restart asked) {
     String id = asked.workflowId();
     long position = asked.position();
     RunInfo source = reader.info(id);
@@ -112,9 +143,12 @@ final class RestartCommands {
     for (InboxEntry waiting : reader.inbox(source)) {
       copy.add(source, waiting);
     }
+    boolean replacesInputs = commands.format() >= Format.FOURTH;
+    byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
+    byte[] startInput = replacesInputs && source.origin().startInput() != null ? copy.replacementOfInput(source.startInput()) : Reencrypted.UNCHANGED;
     return new Command.Restart(
         clock.nowMs(), id, source.run(), code, copy.parts(commands.format() >= Format.THIRD), List.copyOf(copy.signals.values()), sent, asked.requestId(),
-        commands.by(asked.by()));
+        commands.by(asked.by()), input, startInput);
   }
 
   /** The command names its source, so it does nothing if another run takes that one's place before it is applied. */
@@ -153,7 +187,7 @@ final class RestartCommands {
   }
 
   private Copy copy(RunInfo source, long position, boolean dropsSignals) {
-    Copy copy = new Copy();
+    Copy copy = new Copy(new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
     // Their callers still wait.
     Map<String, InboxEntry> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());

@@ -107,8 +107,18 @@ final class RunCode {
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
       String release = services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
       Map<String, Long> counts = continues && services.capabilities().format() >= Format.THIRD ? context.counts().sums() : Map.of();
-      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.handsOnChildren(), counts));
+      Outcome.Reencrypted reencrypted = continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
+      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.handsOnChildren(), counts, reencrypted));
     }
+  }
+
+  /** Without this, a workflow that continues forever would need its first key forever. */
+  private Outcome.Reencrypted reencrypt(Branch branch, Result.Value nextInput) {
+    if (services.capabilities().format() < Format.FOURTH) {
+      return Outcome.Reencrypted.NONE;
+    }
+    Reencryption reencryption = new Reencryption(services.config().envelopes());
+    return branch.withKeys(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
   }
 
   /** Whatever the code throws is its result. */

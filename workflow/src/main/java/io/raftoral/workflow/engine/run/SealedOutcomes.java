@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.run;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.state.Outcome;
 import io.raftoral.workflow.engine.state.Outcome.ChildStart;
-import io.raftoral.workflow.engine.state.Outcome.InboxEntry;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Result;
@@ -17,16 +16,12 @@ import java.util.function.UnaryOperator;
 final class SealedOutcomes {
   private SealedOutcomes() {}
 
-  /** The outcome as the journal is to have it. What is sealed stays as it is: signals and results of children come so from the state. */
+  /** The outcome as the journal stores it. Signals and results of children come from the state, and may have an old key. */
   static Outcome seal(Envelopes envelopes, Outcome outcome) {
     return switch (outcome) {
-      case Outcome.Received received -> {
-        InboxEntry entry = received.entry();
-        byte[] value = envelopes.seal(entry.value());
-        yield new Outcome.Received(
-            new InboxEntry(entry.sequence(), entry.requestId(), entry.name(), value, entry.update(), entry.strict()),
-            envelopes.seal(received.unreadable()));
-      }
+      case Outcome.Received received ->
+          new Outcome.Received(new Reencryption(envelopes).signal(received.entry()), envelopes.seal(received.unreadable()));
+      case Outcome.ChildEnded child -> new Outcome.ChildEnded(child.workflowId(), new Reencryption(envelopes).result(child.result()), child.status());
       default -> changed(outcome, result -> SealedResults.seal(envelopes, result), envelopes::sealInput, envelopes::seal);
     };
   }
@@ -79,7 +74,9 @@ final class SealedOutcomes {
       }
       case Outcome.Ended e -> {
         Result result = results.apply(e.result());
-        yield result == e.result() ? e : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.handsOnChildren(), e.counts());
+        yield result == e.result()
+            ? e
+            : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.handsOnChildren(), e.counts(), e.reencrypted());
       }
       case Outcome.Answered a -> {
         Result result = results.apply(a.result());

@@ -215,6 +215,8 @@ public sealed interface Command {
    * @param signals what it has received later, or not yet
    * @param sent how many signals the run before had been sent when it was read, {@link #OVER} if it had ended; if that
    *     has changed, nothing happens
+   * @param input the input of the run before, re-encrypted; empty to keep it. Needs format 4
+   * @param startInput likewise for the first input of the id, if the run before continues another run
    */
   record Restart(
       long timeMs,
@@ -225,7 +227,9 @@ public sealed interface Command {
       List<InboxEntry> signals,
       long sent,
       String requestId,
-      String by)
+      String by,
+      byte[] input,
+      byte[] startInput)
       implements Command {
     /** A restart of which is not kept who wanted it. */
     public Restart(
@@ -237,7 +241,7 @@ public sealed interface Command {
         List<InboxEntry> signals,
         long sent,
         String requestId) {
-      this(timeMs, workflowId, source, version, parts, signals, sent, requestId, "");
+      this(timeMs, workflowId, source, version, parts, signals, sent, requestId, "", Outcome.Reencrypted.UNCHANGED, Outcome.Reencrypted.UNCHANGED);
     }
 
     /** The run before had ended: no signals come any more. */

@@ -189,6 +189,7 @@ public final class CommandCodec {
   /** The oldest version that understands a command as it is written now. */
   private static int version(Command command) {
     return switch (command) {
+      case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
       case Command.Restart r when !r.by().isEmpty() || r.parts().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
       case Command.CreateSchedule s when s.replace() || !s.seen().isEmpty() -> 4;
       case Command.ChangeSchedule s when !s.seen().isEmpty() -> 4;
@@ -446,7 +447,9 @@ public final class CommandCodec {
             .setTypeVersion(r.version())
             .setSentSignals(r.sent())
             .setRequestId(r.requestId())
-            .setBy(r.by());
+            .setBy(r.by())
+            .setInput(UnsafeByteOperations.unsafeWrap(r.input()))
+            .setStartInput(UnsafeByteOperations.unsafeWrap(r.startInput()));
     for (Command.Restart.Part part : r.parts()) {
       restart.addParts(
           WorkflowProto.Restart.Part.newBuilder()
@@ -474,7 +477,9 @@ public final class CommandCodec {
         signals,
         r.getSentSignals(),
         r.getRequestId(),
-        r.getBy());
+        r.getBy(),
+        r.getInput().toByteArray(),
+        r.getStartInput().toByteArray());
   }
 
   private static WorkflowProto.ChangeSchedule.Action action(Command.ScheduleAction action) {

@@ -45,6 +45,17 @@ public final class DueIndex {
     return newest != null && isOpen(newest);
   }
 
+  /** Whether an open run is the parent of this one, or has taken the parent's children over. The applier decides by the same rule. */
+  public boolean hasOpenParent(RunInfo child) {
+    long parentRun = child.origin().parent();
+    RunInfo parent = parentRun == RunInfo.Origin.NOBODY ? null : reader.info(child.origin().parentSlot(), parentRun);
+    if (parent == null || isOpen(parent)) {
+      return parent != null;
+    }
+    RunInfo newest = reader.info(parent.workflowId());
+    return newest != null && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NOBODY) && isOpen(newest);
+  }
+
   private boolean isOpen(RunInfo info) {
     RunHead head = reader.headOrNull(info.slot(), info.run());
     return head != null && !head.status().ended();

@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -111,14 +112,49 @@ public sealed interface Outcome {
   record LimitReached(String message) implements Outcome {}
 
   /**
+   * Replacements for stored values that a run hands to its continuation: the same values, encrypted with the current key. Needs format 4.
+   *
+   * @param startInput replaces {@link RunInfo#startInput}, unless it is {@link #UNCHANGED}
+   * @param signals values of pending signals by their inbox numbers, in ascending order
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Reencrypted(byte[] startInput, Map<Long, byte[]> signals) {
+    /** In place of a value that keeps its bytes. No stored value is empty. */
+    public static final byte[] UNCHANGED = {};
+
+    /** Replaces nothing. */
+    public static final Reencrypted NONE = new Reencrypted(UNCHANGED, Map.of());
+
+    /** Returns these replacements, or {@link #NONE} if there are none. */
+    public static Reencrypted of(byte[] startInput, Map<Long, byte[]> signals) {
+      return startInput.length == 0 && signals.isEmpty() ? NONE : new Reencrypted(startInput, signals);
+    }
+
+    private WorkflowProto.Ended.Builder message() {
+      WorkflowProto.Ended.Builder out = WorkflowProto.Ended.newBuilder().setStartInput(UnsafeByteOperations.unsafeWrap(startInput));
+      signals.forEach((sequence, value) ->
+          out.addSignals(WorkflowProto.Ended.SignalValue.newBuilder().setSequence(sequence).setValue(UnsafeByteOperations.unsafeWrap(value))));
+      return out;
+    }
+
+    private static Reencrypted decode(WorkflowProto.Ended in) {
+      Map<Long, byte[]> signals = new TreeMap<>();
+      in.getSignalsList().forEach(signal -> signals.put(signal.getSequence(), signal.getValue().toByteArray()));
+      return of(in.getStartInput().toByteArray(), signals);
+    }
+  }
+
+  /**
    * The run is over. Always the last position of the main branch.
    *
    * @param nextVersion of a run that continues as a new one: in which version of its type
    * @param release of the service whose code has ended it; empty if none has, or if it is not known
    * @param handsOnChildren of a run that continues as a new one: whether that takes over its children
    * @param counts of a run that continues as a new one: what its effects have counted, and those of the runs before
+   * @param reencrypted of a run that continues as a new one: what that takes over with another key
    */
-  record Ended(RunStatus status, Result result, int nextVersion, String release, boolean handsOnChildren, Map<String, Long> counts)
+  record Ended(
+      RunStatus status, Result result, int nextVersion, String release, boolean handsOnChildren, Map<String, Long> counts, Reencrypted reencrypted)
       implements Outcome {
     /** Stands for the version that the run has. */
     public static final int SAME_VERSION = 0;
@@ -128,12 +164,12 @@ public sealed interface Outcome {
 
     /** The run is over, or continues in the same version. */
     public Ended(RunStatus status, Result result) {
-      this(status, result, SAME_VERSION, "", false, Map.of());
+      this(status, result, SAME_VERSION, "", false, Map.of(), Reencrypted.NONE);
     }
 
     /** It continues as a new run with this input. */
     public static Ended continued(byte[] input, boolean handsOnChildren) {
-      return new Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(input), SAME_VERSION, "", handsOnChildren, Map.of());
+      return new Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(input), SAME_VERSION, "", handsOnChildren, Map.of(), Reencrypted.NONE);
     }
 
     /** It returned or threw. */
@@ -284,7 +320,7 @@ public sealed interface Outcome {
           builder.setLimitReached(WorkflowProto.LimitReached.newBuilder().setMessage(l.message()));
       case Ended e ->
           builder.setEnded(
-              WorkflowProto.Ended.newBuilder()
+              e.reencrypted().message()
                   .setStatus(Stored.status(e.status()))
                   .setResult(Result.encode(e.result()))
                   .setNextVersion(e.nextVersion())
@@ -376,7 +412,8 @@ public sealed interface Outcome {
             outcome.getEnded().getNextVersion(),
             outcome.getEnded().getRelease(),
             outcome.getEnded().getHandsOnChildren(),
-            Stored.counts(outcome.getEnded().getCountsList()));
+            Stored.counts(outcome.getEnded().getCountsList()),
+            Reencrypted.decode(outcome.getEnded()));
       }
       case RECEIVED -> {
         WorkflowProto.Received r = outcome.getReceived();

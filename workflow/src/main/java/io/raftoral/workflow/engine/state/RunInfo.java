@@ -132,6 +132,13 @@ public record RunInfo(
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed, timeoutMs);
     }
 
+    /** The same with a re-encrypted first input, unless that is {@link Outcome.Reencrypted#UNCHANGED}. */
+    Origin withReencryptedStartInput(byte[] changed) {
+      return changed.length == 0
+          ? this
+          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, changed, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
     private Origin withoutStartInput() {
       return startInput == null
           ? this

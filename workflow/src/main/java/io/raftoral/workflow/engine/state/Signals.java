@@ -146,14 +146,19 @@ final class Signals {
   /**
    * What the old run has not received is the new one's, and so is the wish that it ends, if its code did not hear of that:
    * nothing that was accepted is lost when a run continues as a new one.
+   *
+   * @param reencrypted replaces the values of pending signals, by their numbers in the old run's inbox
    */
-  void carryOver(OpenRun from, OpenRun to) {
+  void carryOver(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     carryRequests(from.info, to.info);
     String cancelReason = from.asks().unheardCancel();
     if (cancelReason != null) {
       askToEnd(to, cancelReason);
     }
-    redeliver(to, writer.inbox(from.info));
+    for (InboxEntry entry : writer.inbox(from.info)) {
+      byte[] value = reencrypted.getOrDefault(entry.sequence(), entry.value());
+      deliver(to, new InboxEntry(entry.sequence(), entry.requestId(), entry.name(), value, entry.update(), entry.strict()));
+    }
     if (to.asks().pending() > 0) {
       writer.events.add(new Applied.Changed(to.info, to.asks()));
     }

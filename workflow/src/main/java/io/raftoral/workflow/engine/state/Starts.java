@@ -149,10 +149,11 @@ final class Starts {
     RunInfo.Origin origin =
         info.origin()
             .continuing(info)
+            .withReencryptedStartInput(ended.reencrypted().startInput())
             .withFamily(ended.handsOnChildren() ? info.family() : RunInfo.Origin.NOBODY)
             .withTimeoutMs(timeouts.inherited(info))
             .withCounts(ended.counts());
-    signals.carryOver(run, writer.begin(info.workflowId(), info.type(), version, input, origin));
+    signals.carryOver(run, writer.begin(info.workflowId(), info.type(), version, input, origin), ended.reencrypted().signals());
   }
 
   // ------------------------------------------------------------------------------------------- restarts
@@ -188,12 +189,14 @@ final class Starts {
       // As if it had continued as a new run: callers that wait for the end go on waiting, and its children go on.
       signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()));
     }
+    byte[] input = r.input().length == 0 ? source.input() : r.input();
     RunInfo.Origin origin =
         source
             .origin()
             .withDeadlineMs(RunInfo.Origin.NO_DEADLINE)
             .withTimeoutMs(timeouts.inherited(source))
             .continuing(source)
+            .withReencryptedStartInput(source.origin().startInput() == null ? r.input() : r.startInput())
             // So the run that has started them is kept as long as this one is.
             .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NOBODY : source.family())
             .withRestartOf(source.run())
@@ -207,7 +210,7 @@ final class Starts {
     if (again == null) {
       origin = origin.withDeadlineMs(timeouts.deadlineMs(origin, r));
     }
-    OpenRun run = writer.create(source.workflowId(), source.type(), r.version(), source.input(), origin);
+    OpenRun run = writer.create(source.workflowId(), source.type(), r.version(), input, origin);
     for (Command.Restart.Part part : r.parts()) {
       copy(run, part);
     }
