@@ -110,6 +110,11 @@ final class Commands {
         checkRun(restart, restart.run());
         yield restarts.restart(restart);
       }
+      case Request.Delete delete -> {
+        RunInfo.checkId(delete.workflowId());
+        requireWithoutWaiting(Format.FOURTH, delete.shown());
+        yield new Command.Delete(clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
+      }
       case Request.Diverged diverged ->
           new Command.Diverged(
               clock.nowMs(), diverged.workflowId(), diverged.run(), diverged.divergence(), diverged.requestId());
@@ -175,11 +180,14 @@ final class Commands {
 
   /** Older members would do to whichever run the id stands for what is meant for one alone. */
   private void checkRun(Request.Command request, long run) {
-    if (run == Request.Command.ANY_RUN) {
-      return;
+    if (run != Request.Command.ANY_RUN) {
+      requireWithoutWaiting(Format.THIRD, request.shown() + " for run " + run + " alone");
     }
+  }
+
+  private void requireWithoutWaiting(int format, String what) {
     try {
-      capabilities.require(Format.THIRD, request.shown() + " for run " + run + " alone");
+      capabilities.require(format, what);
     } catch (RefusedException older) {
       // Whoever asks waits while every member may still say that it knows how, but not for an upgrade.
       throw capabilities.mayRaiseFormat() ? older : bad(String.valueOf(older.getMessage()));
@@ -583,6 +591,15 @@ final class Commands {
           bad(
               "workflow \"" + id + "\" has ended, or was sent a signal, in this moment: look at its history again");
       case REPLACED -> replaced(id);
+      case STILL_OPEN -> Request.Delete.stillOpen(id);
+      case AWAITED ->
+          bad(
+              "the run of workflow \"" + id + "\" was not deleted: its parent is open and may still read its result; wait for the parent"
+                  + " to finish, or terminate it (raftoral workflow describe names it)");
+      case HOLDS_CHILDREN ->
+          bad(
+              "the run of workflow \"" + id + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
+                  + " children; delete the latest run first, once it has finished");
       case NO_SCHEDULE -> noSchedule(id);
       case SCHEDULE_TAKEN ->
           new RefusedException(

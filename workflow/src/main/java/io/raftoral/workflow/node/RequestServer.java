@@ -167,6 +167,7 @@ final class RequestServer implements RequestHandler {
       case Request.Query _ -> "query";
       case Request.Cancel cancel -> cancel.terminate() ? "terminate" : "cancel";
       case Request.Restart _ -> "restart";
+      case Request.Delete _ -> "delete";
       case Request.Describe _ -> "describe";
       case Request.ListRuns _ -> "list";
       case Request.History _ -> "history";

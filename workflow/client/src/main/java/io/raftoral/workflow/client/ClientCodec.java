@@ -104,6 +104,9 @@ public final class ClientCodec {
         boolean plain = restart.run() == Request.Command.ANY_RUN && !restart.dropsSignals();
         var ignored = plain ? out.setRestart(sent) : out.setRestartRun(sent);
       }
+      case Request.Delete delete ->
+          out.setDeleteRun(
+              WorkflowProto.DeleteRun.newBuilder().setWorkflowId(delete.workflowId()).setRun(delete.run()).setRequestId(delete.requestId()));
       case Request.Diverged diverged ->
           out.setDiverged(
               WorkflowProto.Diverged.newBuilder()
@@ -272,6 +275,7 @@ public final class ClientCodec {
           case CANCEL_RUN -> cancel(in.getCancelRun());
           case RESTART -> restart(in.getRestart());
           case RESTART_RUN -> restart(in.getRestartRun());
+          case DELETE_RUN -> new Request.Delete(in.getDeleteRun().getWorkflowId(), in.getDeleteRun().getRun(), in.getDeleteRun().getRequestId());
           case DIVERGED ->
               new Request.Diverged(
                   in.getDiverged().getWorkflowId(),

@@ -4,6 +4,7 @@ import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
@@ -284,6 +285,21 @@ public sealed interface Request {
     @Override
     public String shown() {
       return "the restart of \"" + workflowId + "\" (request id " + requestId + ")";
+    }
+  }
+
+  /** Deletes one finished run. It names the run by number, so a repetition cannot delete a later run of the same ID. */
+  record Delete(String workflowId, long run, String requestId) implements Command {
+    @Override
+    public String shown() {
+      return "the deletion of run " + run + " of \"" + workflowId + "\"";
+    }
+
+    /** The refusal for a run that has not finished. */
+    public static RefusedException stillOpen(String workflowId) {
+      return new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "the run of workflow \"" + workflowId + "\" was not deleted: it is still open; wait for it to finish, or cancel or terminate it first");
     }
   }
 

@@ -150,6 +150,12 @@ public sealed interface Applied {
     REPLACED,
     /** The run is over. */
     ENDED,
+    /** The run cannot be deleted, because it has not finished. */
+    STILL_OPEN,
+    /** The run cannot be deleted, because its parent is open. */
+    AWAITED,
+    /** The run cannot be deleted, because the latest run of its ID finds its children through it. */
+    HOLDS_CHILDREN,
     /** Too many signals wait in the run's inbox. */
     FULL,
     NO_QUEUE,

@@ -204,6 +204,7 @@ public final class Applier {
           writer.events.add(new Applied.Expiring(forget.next()));
         }
       }
+      case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {

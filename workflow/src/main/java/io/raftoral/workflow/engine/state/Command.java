@@ -197,6 +197,9 @@ public sealed interface Command {
   record Forget(long timeMs, long endedBeforeMs, boolean keepAwaited, List<Ref> runs, List<Ref> next)
       implements Command {}
 
+  /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
+  record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
+
   /** Replaces the roster, if it still has the revision before that of {@code roster}. */
   record Enroll(long timeMs, Roster roster) implements Command {}
 

@@ -103,6 +103,8 @@ public final class CommandCodec {
         f.next().forEach(run -> forget.addNext(ref(run.run(), run.slot())));
         builder.setForget(forget);
       }
+      case Command.Delete d ->
+          builder.setDeleteRun(WorkflowProto.DeleteRun.newBuilder().setWorkflowId(d.workflowId()).setRun(d.run()).setRequestId(d.requestId()));
       case Command.Progress p ->
           builder.setProgress(
               WorkflowProto.Progress.newBuilder()
@@ -202,6 +204,7 @@ public final class CommandCodec {
           Command.ScheduleDue _,
           Command.Enroll _ ->
           2;
+      case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
           Command.PutQueue _,
@@ -324,6 +327,10 @@ public final class CommandCodec {
             f.getKeepAwaited(),
             refs(f.getRunsList()),
             refs(f.getNextList()));
+      }
+      case DELETE_RUN -> {
+        WorkflowProto.DeleteRun d = command.getDeleteRun();
+        yield new Command.Delete(timeMs, d.getWorkflowId(), d.getRun(), d.getRequestId());
       }
       case WAKE -> {
         WorkflowProto.RunRef run = command.getWake().getRun();

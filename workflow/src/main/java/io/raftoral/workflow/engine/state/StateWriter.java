@@ -588,7 +588,7 @@ final class StateWriter extends StateReader {
   }
 
   /** Whether the newest run of the id has the children of this one, by whose number they find it. If it is over, it may be restarted. */
-  private boolean hasFamily(RunInfo info) {
+  boolean hasFamily(RunInfo info) {
     RunInfo newest = info(info.workflowId());
     return newest != null && newest.origin().family() == info.run();
   }
