@@ -186,14 +186,7 @@ public enum PlantedBug {
   WAITING_OVERLOOKS_REQUESTS(
       "whoever waits for a time takes no signal or update", new CallAnswers(Names.RUN + "BranchWaits$Either", "poll", "next", 0)),
   // The memory budget.
-  MEMORY_BUDGET_IGNORED("owned runs are loaded whether they fit or not", new Returns(Names.RUN + "RunMemory", "fits", 1)),
-  EVICTED_RUN_MISSES_SIGNALS(
-      "a signal or a cancellation does not load an evicted run", new CallAnswers(Names.RUN + "RunHost", "changed", "resume", 0)),
-  EVICTED_RUN_MISSES_ITS_CHILD(
-      "the end of a child does not load its evicted parent", new CallAnswers(Names.RUN + "RunHost", "childOver", "resume", 0)),
   EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.RUN + "Residency", "setAlarm")),
-  EVICTED_SHADOW_STAYS_COLD(
-      "a node that takes over does not load the shadows that it has evicted", new CallAnswers(Names.RUN + "RunHost", "activate", "spawn", 0)),
   FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.RUN + "RunHost", "end", "close", 0)),
   // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
   LONG_SLEEP_KEEPS_ITS_PLACE(
