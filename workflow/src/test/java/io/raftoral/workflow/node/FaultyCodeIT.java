@@ -1,0 +1,276 @@
+package io.raftoral.workflow.node;
+
+import static io.raftoral.workflow.node.FaultyCodeNode.FAULTY;
+import static io.raftoral.workflow.node.FaultyCodeNode.QUICK;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.ClientOptions;
+import io.raftoral.workflow.NodeStatus;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.WorkflowHandle;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Application code that never returns, on real processes with two carrier threads and 256 MiB of heap each. */
+@Isolated
+@Timeout(300)
+class FaultyCodeIT {
+  /** More CPU-bound threads than two carriers are compensated for within minutes. */
+  private static final int HOGS = 20;
+
+  @TempDir private Path directory;
+  private final Map<String, String> peers = new TreeMap<>();
+  private final Map<String, Child> nodes = new TreeMap<>();
+  private @Nullable RaftoralClient client;
+  private boolean everyNode;
+  private int quickRuns;
+
+  private final class Child {
+    private final Process process;
+    private final BufferedReader output;
+    private final Writer input;
+
+    Child(String name) throws IOException {
+      process =
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=2",
+                  "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
+                  "-cp", System.getProperty("java.class.path"),
+                  FaultyCodeNode.class.getName(),
+                  name,
+                  peers.get(name),
+                  peers.entrySet().stream().map(Object::toString).collect(Collectors.joining(",")),
+                  directory.resolve(name).toString(),
+                  String.valueOf(everyNode))
+              .redirectError(ProcessBuilder.Redirect.INHERIT)
+              .start();
+      output = process.inputReader();
+      input = process.outputWriter();
+    }
+
+    String ask(String command) {
+      try {
+        input.write(command + "\n");
+        input.flush();
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
+          if (line.startsWith(FaultyCodeNode.REPLY)) {
+            return line.substring(FaultyCodeNode.REPLY.length());
+          }
+        }
+        throw new AssertionError("the node has ended");
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    int spinning() {
+      return Integer.parseInt(ask("spinning"));
+    }
+  }
+
+  private static ConditionFactory await() {
+    return Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(90));
+  }
+
+  private RaftoralClient client() {
+    return Objects.requireNonNull(client);
+  }
+
+  private Child node(String name) {
+    return Objects.requireNonNull(nodes.get(name));
+  }
+
+  private void start(int size, boolean shared) throws IOException {
+    everyNode = shared;
+    FreePorts.find(size).forEach(port -> peers.put("n" + (peers.size() + 1), "127.0.0.1:" + port));
+    for (String name : peers.keySet()) {
+      nodes.put(name, new Child(name));
+    }
+    nodes.values().forEach(node -> assertThat(node.ask("problems")).isEqualTo("[]"));
+    client = RaftoralClient.connect(ClientOptions.of(List.copyOf(peers.values())));
+    await().until(() -> statuses().stream().filter(node -> node.share() > 0.2).count() == (shared ? size : 1));
+    otherWorkContinues();
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    for (Child node : nodes.values()) {
+      node.process.destroyForcibly().waitFor();
+    }
+    if (client != null) {
+      client.close();
+    }
+  }
+
+  private void restart(String name) throws IOException, InterruptedException {
+    node(name).input.close();
+    assertThat(node(name).process.waitFor()).isZero();
+    nodes.put(name, new Child(name));
+    assertThat(node(name).ask("problems")).isEqualTo("[]");
+  }
+
+  private List<NodeStatus> statuses() {
+    return client().clusterStatus(false).nodes();
+  }
+
+  private NodeStatus status(String name) {
+    return statuses().stream().filter(node -> node.node().equals(name)).findFirst().orElseThrow();
+  }
+
+  private void otherWorkContinues() {
+    List<WorkflowHandle<Integer>> runs = IntStream.range(0, 6).mapToObj(_ -> client().start(QUICK, "quick" + quickRuns++, 1)).toList();
+    assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(2));
+  }
+
+  private List<WorkflowHandle<String>> startFaulty(String place, int count) {
+    return IntStream.range(0, count).mapToObj(i -> client().start(FAULTY, place + i, place)).toList();
+  }
+
+  @ParameterizedTest(name = "every node owns workflows: {0}")
+  @ValueSource(booleans = {false, true})
+  void endlessLoopsStopNoOtherWorkAndAreReportedUntilTheNodeRestarts(boolean shared) throws Exception {
+    start(3, shared);
+    List<WorkflowHandle<String>> loops = startFaulty("code", 2);
+    await().until(() -> nodes.values().stream().allMatch(node -> node.spinning() >= 2));
+    otherWorkContinues();
+
+    loops.forEach(loop -> loop.terminate("it loops"));
+    await().untilAsserted(
+        () -> assertThat(statuses()).allSatisfy(node -> assertThat(node.warnings()).anyMatch(warning -> warning.contains("leaked threads"))));
+    assertThat(node("n1").ask("problems")).contains("leaked-threads", "FaultyCodeNode.java");
+    assertThat(node("n1").ask("available")).isEqualTo("true");
+    otherWorkContinues();
+
+    restart("n1");
+    otherWorkContinues();
+    assertThat(node("n1").spinning()).isZero();
+  }
+
+  @Test
+  void runsCanBeTerminatedOnANodeThatTheirLoopsHaveStarved() throws Exception {
+    start(1, false);
+    List<WorkflowHandle<String>> loops = startFaulty("code", HOGS);
+    await().until(() -> node("n1").ask("available").equals("false"));
+    assertThat(node("n1").ask("problems")).contains("carriers-starved", "held by workflow code");
+
+    loops.forEach(loop -> loop.terminate("it loops"));
+    restart("n1");
+    otherWorkContinues();
+    assertThat(node("n1").spinning()).isZero();
+  }
+
+  @Test
+  void loopsInEveryOtherPartOfAWorkflowAreContainedToo() throws Exception {
+    start(1, false);
+    Child node = node("n1");
+    for (String place : List.of("branch", "condition", "computation", "serializer", "handler", "validator", "variable", "interceptor")) {
+      node.ask("trap");
+      List<WorkflowHandle<String>> loops = startFaulty(place, 2);
+      List<Thread> updates = new ArrayList<>();
+      for (WorkflowHandle<String> loop : loops) {
+        if (place.equals("handler")) {
+          loop.signal("go", "");
+        } else if (place.equals("validator")) {
+          updates.add(Thread.ofPlatform().start(() -> assertThatThrownBy(() -> loop.update("go", String.class, "")).isNotNull()));
+        }
+      }
+      await().alias(place).until(() -> node.spinning() >= 2);
+      otherWorkContinues();
+      assertThat(loops.getFirst().describe().summary().endedAt()).isNull();
+      loops.forEach(loop -> loop.terminate("it loops"));
+      await().alias(place).until(() -> node.ask("problems").contains("leaked-threads"));
+      node.ask("release");
+      await().alias(place).until(() -> node.ask("problems").equals("[]") && node.spinning() == 0);
+      for (Thread update : updates) {
+        update.join();
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "every node owns workflows: {0}")
+  @ValueSource(booleans = {false, true})
+  void aLoopingQueryFailsWithoutRetriesAndHoldsOneThread(boolean shared) throws Exception {
+    start(3, shared);
+    WorkflowHandle<Integer> run = client().start(QUICK, "queried", 1);
+    assertThatThrownBy(() -> run.query("loops", String.class))
+        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
+        .hasMessageContaining("timed out");
+    assertThat(nodes.values().stream().mapToInt(Child::spinning).sum()).isEqualTo(1);
+    await().until(() -> statuses().stream().flatMap(node -> node.warnings().stream()).anyMatch(warning -> warning.contains("\"loops\"")));
+    assertThat(run.query("fine", String.class)).isEqualTo("fine");
+    otherWorkContinues();
+  }
+
+  @ParameterizedTest(name = "every node owns workflows: {0}")
+  @ValueSource(booleans = {false, true})
+  void aNodeStarvedByHostThreadsReportsItHandsOffItsShareAndRecovers(boolean shared) throws Exception {
+    start(3, shared);
+    String name = statuses().stream().filter(NodeStatus::active).findFirst().orElseThrow().node();
+    for (int i = 0; i < HOGS; i++) {
+      node(name).ask("hog");
+    }
+    await().until(() -> node(name).ask("available").equals("false"));
+    assertThat(node(name).ask("problems")).contains("carriers-starved", "host-hog");
+    await().until(() -> status(name).reachable() && status(name).share() == 0);
+    otherWorkContinues();
+
+    node(name).ask("release");
+    await().until(() -> node(name).ask("problems").equals("[]") && (!shared || status(name).share() > 0.2));
+    otherWorkContinues();
+  }
+
+  @ParameterizedTest(name = "every node owns workflows: {0}")
+  @ValueSource(booleans = {false, true})
+  void cpuBoundEffectsAreReportedAndProbesDoNotFillTheHeap(boolean shared) throws Exception {
+    start(1, shared);
+    Child node = node("n1");
+    List<WorkflowHandle<String>> effects = startFaulty("effect", HOGS);
+    await().until(() -> node.ask("available").equals("false"));
+    assertThat(node.ask("problems")).contains("carriers-starved", "side effects");
+    await().during(Duration.ofSeconds(3)).until(() -> Integer.parseInt(node.ask("queued")) < 20_000);
+
+    node.ask("release");
+    assertThat(effects).allSatisfy(effect -> assertThat(effect.result()).isEqualTo("released"));
+    await().until(() -> node.ask("problems").equals("[]"));
+  }
+
+  @ParameterizedTest(name = "every node owns workflows: {0}")
+  @ValueSource(booleans = {false, true})
+  void cpuBoundEffectsOnPlatformThreadsLeaveTheCarriersFree(boolean shared) throws Exception {
+    start(1, shared);
+    Child node = node("n1");
+    List<WorkflowHandle<String>> effects = startFaulty("platform", HOGS);
+    await().until(() -> node.spinning() == 8);
+    otherWorkContinues();
+    assertThat(node.spinning()).isEqualTo(8);
+    assertThat(node.ask("problems")).isEqualTo("[]");
+
+    node.ask("release");
+    assertThat(effects).allSatisfy(effect -> assertThat(effect.result()).isEqualTo("released"));
+  }
+}
