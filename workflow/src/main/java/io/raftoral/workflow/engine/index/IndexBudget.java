@@ -32,6 +32,9 @@ final class IndexBudget {
   /** The latest start time of an omitted run. */
   private volatile long omittedStartMs;
 
+  /** The average size of a row before runs were last omitted. Omitted rows may be much larger than those that remain. */
+  private double omittedRowBytes;
+
   IndexBudget(long budgetBytes) {
     maxTableBytes = (long) (budgetBytes * TABLE_SHARE);
   }
@@ -65,6 +68,7 @@ final class IndexBudget {
     if (copy.bytes() <= maxTableBytes * (1 + TRIMMED_SHARE) / 2 || keep == copy.size()) {
       return copy;
     }
+    omittedRowBytes = (double) copy.bytes() / copy.size();
     long[] ranks = new long[copy.size()];
     Arrays.setAll(ranks, row -> rank(copy.startedMs(row), copy.endedMs(row)));
     Arrays.sort(ranks);
@@ -83,9 +87,9 @@ final class IndexBudget {
     return copy.sorted();
   }
 
-  /** Whether runs were omitted, but all {@code storedRuns} would now fit easily, judging by the rows of {@code table}. */
+  /** Whether runs were omitted, but all {@code storedRuns} would now fit easily, judging by the size of rows so far. */
   boolean hasRecovered(RunTable table, long storedRuns) {
-    double rowBytes = (double) table.bytes() / Math.max(1, table.size());
+    double rowBytes = Math.max(omittedRowBytes, (double) table.bytes() / Math.max(1, table.size()));
     return hasOmitted() && (storedRuns <= table.live() || storedRuns * rowBytes < maxTableBytes * TRIMMED_SHARE / 2);
   }
 

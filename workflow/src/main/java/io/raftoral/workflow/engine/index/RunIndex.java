@@ -18,6 +18,7 @@ import io.raftoral.workflow.payload.JsonMatch;
 import io.raftoral.workflow.wire.Result;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -112,6 +113,12 @@ public final class RunIndex {
 
   /** Replaced together with {@link #table} when the state is read again. */
   private volatile IndexBudget budget;
+
+  /** Whether the present pass of a build has discarded events. Confined to the index thread, like the next field. */
+  private boolean shedNews;
+
+  /** How many events may wait before a build tries to discard some. */
+  private int shedAbove;
 
   /** The greatest number of a run that the apply thread has told of. */
   private long newest;
@@ -308,16 +315,35 @@ public final class RunIndex {
     return false;
   }
 
-  /** Reads the whole state. What happens meanwhile waits, and is taken in afterwards. */
+  /**
+   * Reads the whole state. Events that arrive meanwhile wait, and are processed afterwards. If too many runs start meanwhile, further passes
+   * read only those runs, so that a busy cluster does not restart the build forever.
+   */
   private void build() throws InterruptedException {
     long beganNs = System.nanoTime();
     complete = false;
     read = 0;
-    IndexBudget limit = new IndexBudget(budgetBytes);
-    budget = limit;
+    budget = new IndexBudget(budgetBytes);
     // The old table is out of date, and both together could exceed the budget.
     replace(new RunTable());
     RunTable found = new RunTable();
+    long minRun = 0;
+    do {
+      long endRun = reader.nextRun();
+      shedNews = false;
+      shedAbove = maxNews / 2;
+      found = readRuns(found, minRun, endRun);
+      minRun = endRun;
+    } while (shedNews && !stopped);
+    RunTable sorted = found.sorted();
+    replace(sorted);
+    complete = true;
+    LOG.info("{}: {} runs are indexed, after {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+  }
+
+  /** Adds the runs from {@code minRun} up to {@code endRun} to a table. Returns that table, or a trimmed copy. */
+  private RunTable readRuns(RunTable start, long minRun, long endRun) throws InterruptedException {
+    RunTable found = start;
     int[] slot = {0};
     long[] next = {0};
     boolean[] more = {true};
@@ -325,7 +351,9 @@ public final class RunIndex {
       int[] part = {0};
       RunTable into = found;
       more[0] = false;
-      reader.runs(
+      reader.runsBetween(
+          minRun,
+          endRun,
           slot[0],
           next[0],
           (info, head) -> {
@@ -336,18 +364,40 @@ public final class RunIndex {
               return false;
             }
             gather(into, info, head);
+            shedNewsFrom(endRun);
             return true;
           });
-      if (limit.isExceededBy(found)) {
-        found = limit.trim(found);
+      if (budget.isExceededBy(found)) {
+        found = budget.trim(found);
       }
       read = found.size();
       Thread.sleep(1);
     }
-    RunTable sorted = found.sorted();
-    replace(sorted);
-    complete = true;
-    LOG.info("{}: {} runs are indexed, after {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+    return found;
+  }
+
+  /** If the event queue is filling up, discards the events of runs from {@code firstRun} on. The next pass reads those runs instead. */
+  private void shedNewsFrom(long firstRun) {
+    LinkedBlockingQueue<News> queue = news;
+    if (queue == null || waiting.get() <= shedAbove) {
+      return;
+    }
+    for (Iterator<News> events = queue.iterator(); events.hasNext(); ) {
+      boolean isNewer =
+          switch (events.next()) {
+            case News.Began began -> began.info().run() >= firstRun;
+            case News.Assigned assigned -> assigned.run() >= firstRun;
+            case News.Over over -> over.run() >= firstRun;
+            case News.Gone _, News.Replaced _, News.Asked _ -> false;
+          };
+      if (isNewer) {
+        events.remove();
+        waiting.decrementAndGet();
+        shedNews = true;
+      }
+    }
+    // Once the queue has overflowed, the state is read again anyway.
+    shedAbove = missed ? Integer.MAX_VALUE : (waiting.get() + maxNews) / 2;
   }
 
   private void gather(RunTable found, RunInfo info, RunHead head) {

@@ -281,11 +281,6 @@ public final class KeyLayout {
     return new Range(run(slot, from), run(slot, to));
   }
 
-  /** Everything of the runs of a slot from a number on. */
-  Range runsFrom(int slot, long from) {
-    return new Range(run(slot, from), slotKey(slot, (byte) (RUN + 1), 0).array());
-  }
-
   /** What all keys of a run begin with. */
   byte[] run(int slot, long run) {
     return slotKey(slot, RUN, Long.BYTES).putLong(run).array();

@@ -83,6 +83,11 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
   }
 
+  /** The number that the next run will get. */
+  public long nextRun() {
+    return storedMeta().nextRun();
+  }
+
   /** How many runs the state holds, open and finished. */
   public long storedRuns() {
     Applier.Meta meta = storedMeta();
@@ -239,11 +244,16 @@ public sealed class StateReader permits StateWriter {
    * @param fromRun the first run of that slot to look at
    */
   public void runs(int fromSlot, long fromRun, RunVisitor visitor) {
+    runsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
+  }
+
+  /** Like {@link #runs}, for the runs whose numbers are at least {@code minRun} and less than {@code endRun}. */
+  public void runsBetween(long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
     boolean[] more = {true};
     @Nullable RunInfo[] info = new RunInfo[1];
     for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot++) {
       int present = slot;
-      KeyLayout.Range runs = keys.runsFrom(slot, slot == fromSlot ? fromRun : 0);
+      KeyLayout.Range runs = keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
       store.leap(
           runs.from(),
           runs.to(),

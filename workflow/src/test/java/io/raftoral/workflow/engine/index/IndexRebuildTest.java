@@ -1,0 +1,111 @@
+package io.raftoral.workflow.engine.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.storage.StateStore;
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.RunMatches.IndexState;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.Applier;
+import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.CommandCodec;
+import io.raftoral.workflow.engine.state.KeyLayout;
+import io.raftoral.workflow.engine.state.RunInfo;
+import io.raftoral.workflow.engine.state.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The search index does not rebuild itself forever. */
+class IndexRebuildTest {
+  /** Allows 128 waiting events. */
+  private static final long BUDGET_BYTES = 256 << 10;
+
+  private static final int STORED_RUNS = 400;
+
+  /** The load ends here, so that an index that cannot keep up fails the test instead of hanging. */
+  private static final int MAX_RUNS = 3 * STORED_RUNS;
+
+  private final KeyLayout keys = new KeyLayout(1);
+  private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
+  private final Applier applier = new Applier(keys, store);
+  private final StateReader reader = new StateReader(keys, storeUnderLoad());
+  private final RunIndex index =
+      new RunIndex("n1", reader, new Searchable(reader, _ -> List.of(), List.of(), Envelopes.NONE), BUDGET_BYTES, 0);
+  private final AtomicInteger started = new AtomicInteger();
+
+  /** Confined to the index thread. */
+  private int keysRead;
+
+  @AfterEach
+  void closeIndex() {
+    index.close();
+  }
+
+  @Test
+  void aBuildEndsAlthoughMoreRunsStartMeanwhileThanEventsMayWait() {
+    while (started.get() < STORED_RUNS) {
+      start();
+    }
+
+    var _ = index.search(RunSearch.ALL, (_, _) -> null, false, () -> false);
+
+    await().until(() -> index.state().equals(new IndexState(true, started.get())) || started.get() >= MAX_RUNS);
+    assertThat(started.get()).isBetween(STORED_RUNS * 3 / 2, 2 * STORED_RUNS);
+  }
+
+  @Test
+  void omittingLargeRowsDoesNotMakeAllRunsSeemToFit() {
+    IndexBudget budget = new IndexBudget(BUDGET_BYTES);
+    RunTable table = new RunTable();
+    int runs = 200;
+    for (int run = 1; run <= runs; run++) {
+      String id = run <= runs / 4 ? run + "x".repeat(2_000) : "small-" + run;
+      table.append(new RunTable.Row(run, 0, id, "order", run, 0, RunStatus.COMPLETED, run, "", Map.of(), 1, ""));
+    }
+    assertThat(budget.isExceededBy(table)).isTrue();
+
+    RunTable trimmed = budget.trim(table);
+
+    assertThat(trimmed.live()).isLessThan(runs);
+    assertThat(budget.hasRecovered(trimmed, runs)).isFalse();
+  }
+
+  private void start() {
+    int number = started.incrementAndGet();
+    byte[] command = CommandCodec.encode(new Command.Start(1, "w" + number, "order", 1, new byte[] {'1'}, RunInfo.Origin.NO_DEADLINE, Map.of()));
+    applier.apply(List.of(new Committed.Commands(number, 1, List.of(command)))).forEach(index::applied);
+  }
+
+  /** Starts one run for every two that the index reads. It reads two keys of each. */
+  private StateStore storeUnderLoad() {
+    return (StateStore)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StateStore.class},
+            (_, method, arguments) -> {
+              if (!method.getName().equals("leap")) {
+                return method.invoke(store, arguments);
+              }
+              store.leap(
+                  (byte[]) arguments[0],
+                  (byte[]) arguments[1],
+                  (key, value) -> {
+                    keysRead++;
+                    return ((StateStore.Leaper) arguments[2]).visit(key, value);
+                  });
+              for (; keysRead >= 4 && started.get() < MAX_RUNS; keysRead -= 4) {
+                start();
+              }
+              return null;
+            });
+  }
+}
