@@ -124,6 +124,27 @@ class GracePeriodTest {
     assertThat(executions(id)).containsExactly("n2");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anOwnerWithAnApplyBacklogKeepsItsEffectsOnlyWhileItMakesProgress(boolean progress) {
+    form();
+    String id = longRunningOn(2);
+    cluster.node(2).hangs = true;
+    for (int i = 0; i < 20; i++) {
+      startEffect(1, idOwnedBy(1, "backlog-" + i + "-"));
+    }
+
+    for (int second = 0; second < 12; second++) {
+      cluster.node(2).hangs = !progress;
+      cluster.deliver(2, 1);
+      cluster.node(2).hangs = true;
+      cluster.advance(1_000);
+    }
+
+    assertThat(cluster.world.interruptions()).isEqualTo(progress ? 0 : 1);
+    assertThat(executions(id)).hasSize(progress ? 1 : 2);
+  }
+
   @Test
   void noEffectStartsDuringTheGracePeriod() {
     form();

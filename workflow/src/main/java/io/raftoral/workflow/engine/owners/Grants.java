@@ -47,7 +47,8 @@ import org.slf4j.Logger;
  * </ul>
  *
  * <p>Workflows stand still on a process that is behind with the log. So it gets none before it has {@linkplain ApplyLag caught up}, and
- * one that has some and stays far behind is not heard: its silence moves them.
+ * one that has some and stays far behind is not heard: its silence moves them. An owner with long-running effects is heard as long as
+ * it makes progress.
  */
 final class Grants {
   private static final Logger LOG = QueuedLog.of(Grants.class);
@@ -224,7 +225,9 @@ final class Grants {
           before == null
               ? ApplyLag.first(question.appliedIndex(), appliedIndex, nowNanos)
               : before.lag.next(question.appliedIndex(), appliedIndex, nowNanos, times.closeMs() * NANOS_PER_MS);
-      if (nowNanos - lag.sinceNanos() > times.stuckMs() * NANOS_PER_MS && owners.holders().contains(holder) && hasHeir(holder)) {
+      // A backlog that clients cause must not abort long-running effects: their owner is refused only if it applies nothing at all.
+      long behindSinceNanos = question.longRunning().isEmpty() ? lag.sinceNanos() : lag.progressNanos();
+      if (nowNanos - behindSinceNanos > times.stuckMs() * NANOS_PER_MS && owners.holders().contains(holder) && hasHeir(holder)) {
         return CompletableFuture.completedFuture(refused("node " + holder.node() + " is far behind with the log"));
       }
       heard.put(holder, new Heard(nowNanos, question, lag, before == null ? 0 : before.answers, before != null && before.askedForType));
