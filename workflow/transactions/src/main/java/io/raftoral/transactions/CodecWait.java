@@ -36,11 +36,10 @@ final class CodecWait {
   /** Returns when the codec encrypts; true if it had to wait for that. */
   boolean awaitEncryption() {
     int[] tries = {0};
-    var _ =
-        retry(() -> {
-          tries[0]++;
-          return envelopes.seal(PROBE);
-        });
+    retry(() -> {
+      tries[0]++;
+      return envelopes.seal(PROBE);
+    });
     return tries[0] > 1;
   }
 

@@ -170,7 +170,7 @@ public final class Transactions extends WorkflowStarts {
     }
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
-    var _ = codec.awaitEncryption();
+    codec.awaitEncryption();
     Patience again = new Patience(patience);
     // A framework may have more to write when its transaction ends, so that does not end here.
     boolean claims = effect.mayHaveBegun() || !(scope instanceof DataSourceScope);
