@@ -1,0 +1,28 @@
+package io.raftoral.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The tutorial shows the files of a project that the build compiles and tests against the packaged artifacts. */
+class TutorialTest {
+  private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "pom.xml",
+        "src/main/java/com/example/tutorial/Checkout.java",
+        "src/main/java/com/example/tutorial/Main.java",
+        "src/test/java/com/example/tutorial/CheckoutTest.java"
+      })
+  void thePageShowsEachFileInFull(String file) throws IOException {
+    String source = Files.readString(ROOT.resolve("examples/services/tutorial").resolve(file));
+
+    assertThat(Files.readString(ROOT.resolve("docs/tutorial.md"))).contains("`" + file + "`", source);
+  }
+}
