@@ -125,6 +125,9 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(names = "--insecure", description = "Allow unencrypted connections to other machines than this one.")
   private boolean insecure;
 
+  @Option(names = "--safe-mode", description = "Execute no workflow code, so that runs which kill the node can be terminated.")
+  private boolean safeMode;
+
   @Option(
       names = "--effects-url",
       paramLabel = "URL",
@@ -199,6 +202,7 @@ public final class NodeCommand implements Callable<Integer> {
     if (keys != null) {
       builder.valueCodec(AesGcm.withKeysIn(keys));
     }
+    builder.safeMode(safeMode);
     if (insecure) {
       builder.insecure();
     }

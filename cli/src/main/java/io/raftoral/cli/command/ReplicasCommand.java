@@ -49,7 +49,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
 
   @Command(
       name = "retry",
-      description = "Rebuild the replicas of a run that cannot go on, from its journal.",
+      description = "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.",
       mixinStandardHelpOptions = true)
   static final class Retry extends ReplicasCommand {
     Retry(Screen screen, ConnectionOptions client) {

@@ -11,6 +11,7 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.run.CrashStore;
 import java.util.List;
 
 /**
@@ -70,6 +71,10 @@ public final class EngineMachine implements StateMachine {
     this.engine =
         new WorkflowEngine(
             setup.config(node, random), setup.types(node, runtime), store, runtime, setup.listener(node));
+    CrashStore crashes = setup.crashStore(node);
+    if (crashes != null) {
+      engine.guardAgainstCrashes(crashes, false);
+    }
   }
 
   /** Others may have a turn after a read, unless it is the applier's: no thread waits for a lock here. */

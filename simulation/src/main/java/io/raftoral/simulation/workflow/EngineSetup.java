@@ -5,6 +5,7 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.run.CrashStore;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
@@ -20,6 +21,11 @@ public interface EngineSetup {
 
   /** Told of what it does. */
   NodeListener listener(int node);
+
+  /** Where a node records its crashes; null if it does not. */
+  default @Nullable CrashStore crashStore(int node) {
+    return null;
+  }
 
   /** Which threads it runs on. */
   EngineThreads.Kind threads();

@@ -21,7 +21,9 @@ import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.run.CrashStore;
 import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import java.net.ConnectException;
@@ -106,6 +108,7 @@ public final class RandomWorkflows implements EngineSetup {
 
   private final Skills skills;
   private final MemoryPressure memory;
+  private final PoisonEffects poison;
 
   /** How likely the process of a node wants each node to act for a share of the workflows. */
   private final double shares;
@@ -154,6 +157,7 @@ public final class RandomWorkflows implements EngineSetup {
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
     this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
+    this.poison = new PoisonEffects(world, cluster, marks, !owned && !ofQueues);
     this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.chronicle = new Chronicle(cluster::violated, retentionMs);
@@ -239,6 +243,7 @@ public final class RandomWorkflows implements EngineSetup {
   /** No client begins anything new; what was begun has to end. */
   public void heal() {
     slow = false;
+    poison.fix();
     for (int node : skills.heal()) {
       world.after(
           random.between(0, 3 * cluster.electionTimeoutMs()) * 1_000_000, World.NOBODY, EventKind.FAULT, () -> cluster.restartNode(node, 1));
@@ -400,6 +405,18 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   @Override
+  public @Nullable CrashStore crashStore(int node) {
+    return poison.store(node);
+  }
+
+  @Override
+  public void atEffect(int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {
+    if (!returned) {
+      poison.beforeEffect(node, runtime, effect);
+    }
+  }
+
+  @Override
   public EngineThreads.Kind threads() {
     return threads;
   }
@@ -440,6 +457,10 @@ public final class RandomWorkflows implements EngineSetup {
       public void runBlocked(String name, String workflowId, String problem) {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It has to go on when one is.
+        }
+        if (problem.startsWith("quarantined")) {
+          poison.quarantined(node, workflowId);
+          return;
         }
         if (problem.contains("simulated disk")) {
           return; // Its thread has met the failure with which its node stops.

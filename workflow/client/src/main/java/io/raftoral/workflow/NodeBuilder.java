@@ -37,6 +37,7 @@ public final class NodeBuilder {
   private @Nullable Path dataDir;
   private @Nullable TlsSource tls;
   private boolean insecure;
+  private boolean safeMode;
   private boolean weaving = true;
   private LintPolicy lint = LintPolicy.DEFAULT;
   private Duration electionTimeout = Duration.ofSeconds(1);
@@ -179,6 +180,16 @@ public final class NodeBuilder {
   /** Allows or forbids unencrypted connections to other machines. */
   public NodeBuilder insecure(boolean allowed) {
     insecure = allowed;
+    return this;
+  }
+
+  /**
+   * Starts the node without executing workflow code, side effects or queries, so that an operator can inspect and terminate runs that
+   * kill the process. The node still votes, replicates and serves requests. It hands its runs to nodes that are not in safe mode, and
+   * its {@linkplain RaftoralNode#health() health} reports the problem {@code safe-mode}. Off by default.
+   */
+  public NodeBuilder safeMode(boolean enabled) {
+    safeMode = enabled;
     return this;
   }
 
@@ -516,7 +527,8 @@ public final class NodeBuilder {
             listener,
             interceptors,
             clientInterceptors,
-            valueCodec));
+            valueCodec,
+            safeMode));
     started = node;
     return node;
   }

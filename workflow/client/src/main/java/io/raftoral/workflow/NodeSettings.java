@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param interceptors of workflow code and side effects, the first one outermost
  * @param clientInterceptors of the node's own clients
  * @param valueCodec makes of values what is stored, null to store them as they are
+ * @param safeMode see {@code NodeBuilder.safeMode}
  */
 public record NodeSettings(
     String cluster,
@@ -63,7 +64,8 @@ public record NodeSettings(
     NodeListener listener,
     List<WorkflowInterceptor> interceptors,
     List<ClientInterceptor> clientInterceptors,
-    @Nullable ValueCodec valueCodec) {
+    @Nullable ValueCodec valueCodec,
+    boolean safeMode) {
 
   /** More voters than this make every commit slower and nothing safer. */
   public static final int MAX_PEERS = 15;

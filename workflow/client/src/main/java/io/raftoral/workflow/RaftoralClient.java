@@ -377,7 +377,7 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Rebuilds the blocked replicas of a run from the journal, on every node; for operators who have removed the cause. A replica
-   * that diverges again is blocked again.
+   * that diverges again is blocked again. This also releases a quarantined run on every node that is up.
    *
    * @return the replicas afterwards
    */

@@ -24,6 +24,7 @@ import io.raftoral.workflow.engine.run.RunMemory;
  * @param receivedSlots how many slots of workflow ids it has got from other nodes since it began
  * @param failingSchedules of how many schedules the last two runs have failed; 0 where this node does not lead
  * @param memory the use of the memory budget for runs
+ * @param quarantinedRuns how many runs this node does not execute because they killed its process
  */
 public record EngineStatus(
     boolean active,
@@ -47,4 +48,5 @@ public record EngineStatus(
     double share,
     long receivedSlots,
     int failingSchedules,
-    RunMemory.Usage memory) {}
+    RunMemory.Usage memory,
+    int quarantinedRuns) {}

@@ -53,11 +53,14 @@ final class Queries {
     Map<String, byte[]> variables = reader.variables(info);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
+    Runs open = runs.get();
+    if (query != null && open != null && open.isSafeMode()) {
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node is in safe mode and executes no queries; ask another one");
+    }
     if (query != null) {
       return answer(newest, info, query, argumentJson, variables);
     }
     byte[] variable = variables.get(name);
-    Runs open = runs.get();
     if (variable == null && open != null) {
       variable = open.initial(info.run(), name);
     }

@@ -23,6 +23,8 @@ import io.raftoral.workflow.engine.owners.Courier;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.owners.PermitTimes;
 import io.raftoral.workflow.engine.run.ClusterCapabilities;
+import io.raftoral.workflow.engine.run.CrashGuard;
+import io.raftoral.workflow.engine.run.CrashStore;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.engine.run.GroupClock;
 import io.raftoral.workflow.engine.run.LatencyRecorder;
@@ -104,6 +106,8 @@ public final class WorkflowEngine implements StateMachine {
   /** How other nodes are reached. */
   private volatile Courier courier = Courier.NONE;
 
+  private volatile CrashGuard crashGuard;
+
   /**
    * Opens the engine on what {@code store} holds of the group. Nothing runs before {@link #bind}.
    *
@@ -120,6 +124,7 @@ public final class WorkflowEngine implements StateMachine {
     this.types = new WorkflowTypes(types);
     this.runtime = runtime;
     this.listener = listener;
+    crashGuard = new CrashGuard(config, runtime, null, false);
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
     open = new OpenBatch(applier, store, failure -> moving().group.fail("the state could not be written", failure));
@@ -162,7 +167,7 @@ public final class WorkflowEngine implements StateMachine {
     Runs runs =
         new Runs(
             config, capabilities, runtime, group, proposer, ownership, applier.reader(open.store(Runs::readFailed)), listener, clock, latencies,
-            applier.meta().clusterId());
+            applier.meta().clusterId(), crashGuard);
     moving =
         new Moving(
             group,
@@ -175,7 +180,10 @@ public final class WorkflowEngine implements StateMachine {
             new FormatRaise(runtime, proposer, capabilities, clock));
     requests.bind(proposer, ownership, runs);
     healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
+    healthChecks.register("quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
+    ownership.permit().leave("safe mode", crashGuard.isSafeMode());
     runs.begin(reader.awake());
+    new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
     queuesRestored();
     ownership.look();
   }
@@ -264,6 +272,20 @@ public final class WorkflowEngine implements StateMachine {
     courier = way;
   }
 
+  /**
+   * Protects the node against runs that kill its process; see {@link CrashGuard}. Call this before {@link #bind}.
+   *
+   * @param safeMode whether to execute no workflow code at all
+   */
+  public void guardAgainstCrashes(CrashStore crashes, boolean safeMode) {
+    crashGuard = new CrashGuard(config, runtime, crashes, safeMode);
+  }
+
+  /** Whether this node executes no workflow code. */
+  public boolean isSafeMode() {
+    return crashGuard.isSafeMode();
+  }
+
   /** Answers the process of another node that acts for workflows. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return moving().ownership.serve(request);
@@ -338,7 +360,8 @@ public final class WorkflowEngine implements StateMachine {
         bound == null ? 0 : moving().ownership.share(),
         bound == null ? 0 : moving().ownership.received(),
         bound == null ? 0 : moving().scheduler.failing(),
-        bound == null ? RunMemory.Usage.NONE : bound.memory().usage());
+        bound == null ? RunMemory.Usage.NONE : bound.memory().usage(),
+        crashGuard.quarantinedRuns());
   }
 
   /** Digests the whole replicated state; takes time in proportion to it. */

@@ -369,6 +369,9 @@ public final class RaftoralMetrics implements MeterBinder {
     to.current(
         "raftoral.engine.runs.stuck", "Runs whose thread here does not come out of the workflow's code",
         now -> now.engine().stuckRuns());
+    to.current(
+        "raftoral.engine.runs.quarantined", "Runs that this node does not execute because they killed its process",
+        now -> now.engine().quarantinedRuns());
     to.counter(
         "raftoral.engine.divergences", "Times that code did something else here than was recorded",
         now -> now.engine().divergences());

@@ -130,6 +130,7 @@ final class NodeParts {
       driver = replication.driver();
       group = replication.group();
       engine.courier((node, request) -> members.ask(node, request, timeoutMs(request, settings.electionTimeout())));
+      engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
       engine.bind(group);
       engine.ownership().observe(new TransportConnections(transport));
 

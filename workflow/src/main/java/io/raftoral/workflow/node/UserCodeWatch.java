@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Reports application code that holds this node's threads, and moves work away while the node's virtual threads are starved.
+ * Reports application code that holds this node's threads, and moves work away while the node is starved or in safe mode.
  *
  * <p>Work moves only where that helps. Workflow code that starves this node would starve the next one, and every move would leak more
  * threads. A leadership transfer interrupts side effects, so CPU-bound effects would restart on one leader after the other and never
@@ -34,6 +34,9 @@ final class UserCodeWatch implements AutoCloseable {
 
   /** Starts the warning of a starved node. Other nodes look for it when they choose a successor, so it must not change. */
   private static final String STARVED = "virtual threads are starved";
+
+  /** Starts the warning of a node in safe mode; it must not change either. */
+  private static final String SAFE_MODE = "safe mode is on";
 
   /** A leader waits this long before it transfers leadership, so that a successor with the same problem has reported it. */
   private static final long TRANSFER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -57,6 +60,7 @@ final class UserCodeWatch implements AutoCloseable {
     thread = Thread.ofPlatform().daemon().name(members.self().name() + "-user-code").unstarted(this::run);
     HealthChecks checks = engine.healthChecks();
     checks.register("carriers-starved", Severity.UNAVAILABLE, () -> describe(runtime.starvation()));
+    checks.register("safe-mode", Severity.UNAVAILABLE, this::safeMode);
     checks.register("stuck-runs", Severity.DEGRADED, this::stuckRuns);
     checks.register("leaked-threads", Severity.DEGRADED, this::leakedThreads);
     checks.register("stuck-queries", Severity.DEGRADED, requests.queries()::problem);
@@ -81,6 +85,10 @@ final class UserCodeWatch implements AutoCloseable {
           case SIDE_EFFECTS -> "side effects" + examples + ": run CPU-bound effects on platform threads, or limit them with a queue";
           case HOST_THREADS -> "the application's own virtual threads" + examples + ": run CPU-bound work on platform threads";
         };
+  }
+
+  private @Nullable String safeMode() {
+    return engine.isSafeMode() ? SAFE_MODE + ", so this node executes no workflow code: restart it without safe mode to resume" : null;
   }
 
   private @Nullable String stuckRuns() {
@@ -119,11 +127,11 @@ final class UserCodeWatch implements AutoCloseable {
     }
     starved = starvation != null;
     engine.ownership().permit().leave("carriers", starvation != null && starvation.cause() != Starvation.Cause.WORKFLOW_CODE);
-    if (starvation != null
-        && starvation.cause() == Starvation.Cause.HOST_THREADS
-        && System.nanoTime() - starvedSinceNanos >= TRANSFER_AFTER_NANOS
-        && !engine.ownership().isShared()
-        && engine.status().active()) {
+    boolean starvedByHost =
+        starvation != null
+            && starvation.cause() == Starvation.Cause.HOST_THREADS
+            && System.nanoTime() - starvedSinceNanos >= TRANSFER_AFTER_NANOS;
+    if ((starvedByHost || engine.isSafeMode()) && !engine.ownership().isShared() && engine.status().active()) {
       transferLeadership();
     }
   }
@@ -136,7 +144,7 @@ final class UserCodeWatch implements AutoCloseable {
       for (Status.Peer successor : raft.successors()) {
         if (transferredTerm != raft.term() && canRunWorkflows(successor.node())) {
           transferredTerm = raft.term();
-          LOG.warn("Node {} is starved and transfers leadership to {}", members.self().name(), members.nameOf(successor.node()));
+          LOG.warn("Node {} cannot execute workflows and transfers leadership to {}", members.self().name(), members.nameOf(successor.node()));
           engine.transferLeadership(successor.node());
         }
       }
@@ -148,7 +156,7 @@ final class UserCodeWatch implements AutoCloseable {
   private boolean canRunWorkflows(long node) throws InterruptedException {
     try {
       return members.ask(node, new Request.AskNode(true), RESPONSE_MS).get(RESPONSE_MS, TimeUnit.MILLISECONDS) instanceof Answer.Node peer
-          && peer.status().warnings().stream().noneMatch(warning -> warning.startsWith(STARVED));
+          && peer.status().warnings().stream().noneMatch(warning -> warning.startsWith(STARVED) || warning.startsWith(SAFE_MODE));
     } catch (ExecutionException | TimeoutException unresponsive) {
       return false;
     }

@@ -18,6 +18,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.owners.PeerConnections;
+import io.raftoral.workflow.engine.run.CrashStore;
 import io.raftoral.workflow.engine.run.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
@@ -88,6 +89,11 @@ final class TestCluster {
     @Nullable WorkflowEngine engine;
     long delivered;
 
+    /** Null for a node that neither records crashes nor waits for recovery. */
+    @Nullable CrashStore crashes;
+
+    boolean safeMode;
+
     /** While true it applies nothing, and does all else. */
     boolean hangs;
 
@@ -123,6 +129,9 @@ final class TestCluster {
       opened.courier((to, request) -> ask(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();
+      if (crashes != null) {
+        opened.guardAgainstCrashes(crashes, safeMode);
+      }
       opened.bind(group);
       opened.ownership().observe(new Connections());
       opened.reportDivergences(report -> later(() -> tellLeader(report)));

@@ -137,7 +137,7 @@ final class TestGroup implements Group {
 
   @Override
   public void read(ReadListener listener) {
-    throw new UnsupportedOperationException("reads are the node's business");
+    cluster.later(cluster.leader() == 0 ? listener::failed : () -> listener.confirmed(cluster.committedIndex()));
   }
 
   @Override

@@ -42,7 +42,7 @@ final class OddMachines implements AutoCloseable {
               new NodeSettings(
                   "c", name, address, address, peers, List.of(), directory.resolve(name), null, false,
                   TestCluster.ELECTION_TIMEOUT, Duration.ofSeconds(5), RunLimits.DEFAULT, 100, 10, 64 << 20,
-                  LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(type), NodeListener.NONE, List.of(), List.of(), null);
+                  LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(type), NodeListener.NONE, List.of(), List.of(), null, false);
           nodes.put(name, RunningNode.start(settings, machines.apply(name)));
         });
   }

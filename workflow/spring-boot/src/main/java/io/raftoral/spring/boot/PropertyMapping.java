@@ -47,6 +47,7 @@ final class PropertyMapping {
             .cluster(cluster())
             .dataDir(data)
             .insecure(properties.insecure())
+            .safeMode(properties.safeMode())
             .electionTimeout(properties.electionTimeout())
             .clientTimeout(properties.client().timeout())
             .maxPayloadBytes(Math.toIntExact(properties.limits().payload().toBytes()))

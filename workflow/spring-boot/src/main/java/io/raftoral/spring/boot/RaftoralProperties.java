@@ -39,6 +39,7 @@ import org.springframework.util.unit.DataSize;
  * @param labels what this node has and some workflows need, such as gpu
  * @param encryptionKeys file with the keys that encrypt values, which are stored as they are unless set; the same on every node
  * @param queues in which workflows wait, by name, each with running, running-per-key, rate, period, burst, waiting, kept-for and long-sleep; what an operator has changed since stays until these say something new
+ * @param safeMode whether the node starts without executing workflow code, so that runs which kill it can be terminated
  */
 @ConfigurationProperties("raftoral")
 public record RaftoralProperties(
@@ -65,7 +66,8 @@ public record RaftoralProperties(
     @DefaultValue("leader") Owners owners,
     @DefaultValue List<String> labels,
     @Nullable Path encryptionKeys,
-    @DefaultValue Map<String, Queue> queues) {
+    @DefaultValue Map<String, Queue> queues,
+    @DefaultValue("false") boolean safeMode) {
 
   /** What the properties say. */
   @ConstructorBinding
@@ -96,6 +98,37 @@ public record RaftoralProperties(
     this(
         enabled, mode, cluster, node, peers, join, listen, advertise, console, dataDir, ssl, insecure, electionTimeout, client,
         shutdown, workflows, limits, logSize, retention, health, Owners.LEADER, List.of(), null, Map.of());
+  }
+
+  /** Without safe mode. */
+  public RaftoralProperties(
+      boolean enabled,
+      Mode mode,
+      @Nullable String cluster,
+      @Nullable String node,
+      Map<String, String> peers,
+      List<String> join,
+      @Nullable String listen,
+      @Nullable String advertise,
+      @Nullable String console,
+      @Nullable Path dataDir,
+      Ssl ssl,
+      boolean insecure,
+      Duration electionTimeout,
+      Client client,
+      Shutdown shutdown,
+      Workflows workflows,
+      Limits limits,
+      DataSize logSize,
+      @Nullable Duration retention,
+      Health health,
+      Owners owners,
+      List<String> labels,
+      @Nullable Path encryptionKeys,
+      Map<String, Queue> queues) {
+    this(
+        enabled, mode, cluster, node, peers, join, listen, advertise, console, dataDir, ssl, insecure, electionTimeout, client,
+        shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false);
   }
 
   /** What runs in this process. */

@@ -41,6 +41,7 @@ final class Branch implements Lingering.Sender {
   private final BranchJournal journal;
   private final BranchScope scope;
   private final EffectSlot effects;
+  private final CrashGuard.Tracker tracker;
 
   // Written by the thread, read by any.
 
@@ -132,6 +133,11 @@ final class Branch implements Lingering.Sender {
         new BranchScope(
             this, host, services, parent == null ? null : parent.scope, parent == null ? startedMs : parent.scope.latestMs);
     effects = new EffectSlot(host, services, this);
+    tracker = newTracker();
+  }
+
+  private CrashGuard.Tracker newTracker() {
+    return services.crashGuard().new Tracker(host.info(), path);
   }
 
   /** The branch whose thread this is, or null. */
@@ -174,19 +180,26 @@ final class Branch implements Lingering.Sender {
 
   private void run(Runnable body) {
     moves();
+    tracker.enter(journal.position());
     try (WorkflowLog.Context _ = WorkflowLog.Context.of(host.info())) {
       binding().run(body);
     } catch (Incarnation.ThreadDiscarded discarded) {
       // Another incarnation takes over, or none has to.
     } catch (Throwable unexpected) {
       incarnation.failed(unexpected);
+    } finally {
+      tracker.leave();
     }
   }
 
   /** Runs something for this branch on another thread. */
   void lend(Runnable body) {
+    CrashGuard.Tracker lent = newTracker();
+    lent.enter(journal.position());
     try (WorkflowLog.Context _ = WorkflowLog.Context.of(host.info())) {
       binding().run(body);
+    } finally {
+      lent.leave();
     }
   }
 
@@ -224,6 +237,7 @@ final class Branch implements Lingering.Sender {
   /** A retry loop that catches {@link Throwable} would spin forever once it is discarded. Parked, it at least uses no CPU. */
   private void parkIfIgnoringDiscard() {
     if (!incarnation.isAlive() && ++operationsAfterDiscard > MAX_OPERATIONS_AFTER_DISCARD) {
+      tracker.leave();
       while (true) {
         services.runtime().park();
       }
@@ -243,6 +257,7 @@ final class Branch implements Lingering.Sender {
       outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.act(operation, action);
       journal.produce(outcome);
     }
+    tracker.advance(journal.position());
     return scope.passed(outcome);
   }
 
@@ -253,6 +268,7 @@ final class Branch implements Lingering.Sender {
     asked = operation;
     Outcome arrived = journal.await(operation, waiting);
     asked = null;
+    tracker.advance(journal.position());
     return scope.passed(arrived);
   }
 
@@ -356,7 +372,9 @@ final class Branch implements Lingering.Sender {
           alarm = services.runtime().schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
         }
       }
+      tracker.leave();
       services.runtime().park();
+      tracker.enter(journal.position());
       if (alarm != null) {
         alarm.cancel();
       }

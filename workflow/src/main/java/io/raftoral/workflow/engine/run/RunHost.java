@@ -180,7 +180,7 @@ final class RunHost {
    */
   void rehearse() {
     try (ShortLock _ = lock.hold()) {
-      if (code.missing() == null) {
+      if (code.missing() == null && services.crashGuard().admitsRehearsal(info.run())) {
         current = new Incarnation(this, services, services.incarnations().incrementAndGet());
         current.start();
       }
@@ -632,11 +632,20 @@ final class RunHost {
     }
   }
 
+  /** Builds the shadow that was withheld during recovery. */
+  void loadShadow() {
+    try (ShortLock _ = lock.hold()) {
+      if (!isActive()) {
+        load();
+      }
+    }
+  }
+
   private void spawn() {
     blockage.stuck(null);
     boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missing() != null || code.standby() == Standby.COLD);
     current = null;
-    if (over || blockage.isBlocked() || cold) {
+    if (over || blockage.isBlocked() || cold || !services.crashGuard().admits(this)) {
       residency.release();
     } else if (residency.reserve()) {
       current = new Incarnation(this, services, services.incarnations().incrementAndGet());

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
  *     also not of one run, which may be forgotten and come back
  * @param clusterId tells this cluster from others of the same name; empty if it has none yet
  * @param changes hears which changed places workflow code comes to
+ * @param crashGuard decides whether a run's code may execute
  */
 record RunServices(
     EngineConfig config,
@@ -43,7 +44,8 @@ record RunServices(
     ClusterCapabilities capabilities,
     AtomicLong incarnations,
     AtomicReference<String> clusterId,
-    Rehearsals.ChangeListener changes) {
+    Rehearsals.ChangeListener changes,
+    CrashGuard crashGuard) {
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
   private static final int MAX_DOUBLINGS = 7;
@@ -52,7 +54,8 @@ record RunServices(
   /** The same for a run whose code is listened to, and about which nobody else is to hear anything. */
   RunServices with(Rehearsals.ChangeListener only) {
     return new RunServices(
-        config, runtime, proposer, ownership, lease, places, laggards, lingering, latencies, reader, NodeListener.NONE, clock, capabilities, incarnations, clusterId, only);
+        config, runtime, proposer, ownership, lease, places, laggards, lingering, latencies, reader, NodeListener.NONE, clock, capabilities, incarnations, clusterId, only,
+        crashGuard);
   }
 
   /** An outcome as the journal is to have it: an older release would not know what to do with a value that is sealed. */

@@ -85,14 +85,16 @@ public final class Runs {
       NodeListener listener,
       GroupClock clock,
       LatencyRecorder.All latencies,
-      String clusterId) {
+      String clusterId,
+      CrashGuard crashGuard) {
     types = capabilities.types();
     Lingering lingering = new Lingering(runtime);
     services =
         new RunServices(
             config, runtime, proposer, ownership, new EffectGuard(runtime, Mandate.of(group, ownership), config.leaseMarginMs()),
             new Places(runtime, ownership, clock, capabilities, reader, lingering, config.busyEffects()),
-            new Laggards(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes);
+            new Laggards(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes,
+            crashGuard);
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     sleeping = new SleepingRuns(services, hosts.values(), memory);
     watchdog = new Watchdog(services, hosts.values());
@@ -114,6 +116,13 @@ public final class Runs {
     hosts.put(info.run(), host);
     recent[(int) info.run() & RECENT - 1] = host;
     host.begin(memory);
+  }
+
+  /** This node has caught up with the log after its start, so the runs that are still open get their shadows. Any thread. */
+  public void recovered() {
+    services.crashGuard().recovered();
+    var _ = services.runtime().spawn("recovery", () -> hosts.values().forEach(RunHost::loadShadow));
+    services.crashGuard().forgetFinished(services.reader());
   }
 
   private @Nullable RunHost applying(long run) {
@@ -139,7 +148,17 @@ public final class Runs {
           RefusedException.Code.UNAVAILABLE,
           "workflow \"" + host.info().workflowId() + "\" is waiting for memory on node " + services.config().node() + "; try again");
     }
+    if (host != null && isWithheld(host)) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "node " + services.config().node() + " does not execute workflow \"" + host.info().workflowId()
+              + "\" now, because it is recovering or in safe mode; try again");
+    }
     return host == null ? null : live(host).initial(variable);
+  }
+
+  private boolean isWithheld(RunHost host) {
+    return services.crashGuard().withholds(host.info().run()) && host.incarnation() == null;
   }
 
   private static boolean isQueued(RunHost host) {
@@ -255,6 +274,7 @@ public final class Runs {
       case Applied.LendingChanged changed -> services.places().hear(changed);
       case Applied.Ended ended -> {
         services.places().ended(ended.info().run());
+        services.crashGuard().forget(ended.info().run());
         RunHost host = forget(ended.info().run());
         if (host != null) {
           host.ended();
@@ -363,6 +383,9 @@ public final class Runs {
           forget(run);
           host.removed();
         });
+    if (!services.crashGuard().isRecovering()) {
+      services.crashGuard().forgetFinished(services.reader());
+    }
     services.places().restored();
   }
 
@@ -373,6 +396,7 @@ public final class Runs {
    */
   public void stop(boolean abandon) {
     services.proposer().active(Proposer.PASSIVE);
+    services.crashGuard().stop(abandon);
     unaware.clear();
     watchdog.stop();
     memory.stop();
@@ -453,7 +477,13 @@ public final class Runs {
   /** What keeps the replica of a run from going on here, or null. */
   public @Nullable RunProblem problem(long run) {
     RunHost host = hosts.get(run);
-    return host == null ? null : live(host).problem();
+    RunProblem problem = host == null ? null : live(host).problem();
+    if (host != null && problem == null && services.crashGuard().isSafeMode() && live(host).state() == RunReplica.State.ACTIVE) {
+      return RunProblem.of(
+          RunProblem.Kind.ENGINE_FAILURE,
+          "its owner, node " + services.config().node() + ", is in safe mode; restart the node without safe mode to resume the run");
+    }
+    return problem;
   }
 
   /** As what the side effect is known outside that a run begins at a position. */
@@ -533,6 +563,9 @@ public final class Runs {
    * @return whether there was a problem to decide about
    */
   public boolean decide(long run, boolean again) {
+    if (again) {
+      services.crashGuard().release(run);
+    }
     RunHost host = hosts.get(run);
     return host != null && host.decide(again);
   }
@@ -556,6 +589,11 @@ public final class Runs {
   public boolean isAwake(String workflowId, long run) {
     RunHost host = hosts.get(run);
     return host != null && host.info().workflowId().equals(workflowId);
+  }
+
+  /** Whether this node executes no workflow code. */
+  public boolean isSafeMode() {
+    return services.crashGuard().isSafeMode();
   }
 
   /** The memory budget of these runs. */
