@@ -78,6 +78,13 @@ groups:
           summary: "Workflows cannot go on at {{ $labels.node }} of {{ $labels.cluster }}"
           action: "raftoral workflow list --stuck 5m names them, and describe says why: a release without their code, or one that changed it."
 
+      - alert: RaftoralRunsQuarantined
+        expr: max by (cluster, node) (raftoral_engine_runs_quarantined) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} runs are quarantined on {{ $labels.node }} of {{ $labels.cluster }} because they killed its process"
+          action: "The node's log names them. Fix the cause and release them with raftoral workflow retry, or terminate them."
+
       - alert: RaftoralCodeDiffers
         # Not increase(): most often code differs when a process has just begun, and its counter with it.
         expr: raftoral_engine_divergences_last_seconds < 900

@@ -276,3 +276,15 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: '{node="n1"}', value: 1}
+
+  - name: a quarantined run is reported until it is released
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_runs_quarantined{cluster="c", node="n1"}', values: "0+0x9 1+0x9 0+0x20"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="RaftoralRunsQuarantined"}', eval_time: 5m, exp_samples: []}
+      - expr: count by (node) (ALERTS{alertname="RaftoralRunsQuarantined", alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{node="n1"}', value: 1}
+      - {expr: 'ALERTS{alertname="RaftoralRunsQuarantined"}', eval_time: 30m, exp_samples: []}

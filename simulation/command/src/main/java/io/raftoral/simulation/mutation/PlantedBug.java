@@ -188,6 +188,10 @@ public enum PlantedBug {
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.RUN + "Residency", "setAlarm")),
   FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.RUN + "RunHost", "end", "close", 0)),
+  // Quarantine.
+  CRASHES_NEVER_QUARANTINE(
+      "a run that kills its process is tried again however often it does", new Returns(Names.RUN + "Suspect", "isQuarantined", 0)),
+  QUARANTINE_NEVER_ENDS("an operator's release leaves the run quarantined", new Skips(Names.RUN + "CrashGuard", "release")),
   // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
   LONG_SLEEP_KEEPS_ITS_PLACE(
       "a run keeps its place through a long sleep", Profile.QUEUES,

@@ -18,7 +18,7 @@ class MonitorsTest {
   private static final Path SOURCES = Path.of("src/main/java/io/raftoral/workflow/engine/run");
 
   /** The node's threads take these. Workflows' threads do not, or seldom, as when they diverge. */
-  private static final List<String> OF_THE_NODE = List.of("Gifts", "Laggards", "Rehearsals", "Watchdog");
+  private static final List<String> OF_THE_NODE = List.of("CrashGuard", "Gifts", "Laggards", "Probation", "Rehearsals", "Watchdog");
 
   /** Only the threads of one run take these. */
   private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");
