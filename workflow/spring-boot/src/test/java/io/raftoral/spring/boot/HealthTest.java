@@ -77,6 +77,17 @@ class HealthTest {
             });
   }
 
+  @Test
+  void aNodeInSafeModeIsDown() {
+    application("raftoral.peers.n1=127.0.0.1:0", "raftoral.safe-mode=true")
+        .run(
+            context -> {
+              Health health = health(context, "raftoralHealthIndicator");
+              assertThat(health.getStatus()).isEqualTo(Status.DOWN);
+              assertThat(String.valueOf(health.getDetails().get("problems"))).contains("safe-mode");
+            });
+  }
+
   private static Health healthWith(NodeProblem.Severity severity) {
     NodeHealth health = new NodeHealth(null, "n1", true, 1, true, 1, 0, 0, 0, 0, List.of(new NodeProblem("kind", severity, "what to do")));
     RaftoralNode node =
