@@ -2,16 +2,16 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** A parallel branch threw a checked exception, which is the cause. */
+/** Thrown when a parallel branch fails with a checked exception, which is available as the cause. */
 public final class BranchFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception without a cause. */
+  /** Creates an exception without a cause. */
   public BranchFailedException(String message) {
     super(message);
   }
 
-  /** An exception with a cause, null if there is none. */
+  /** Creates an exception with a cause, which may be null. */
   public BranchFailedException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

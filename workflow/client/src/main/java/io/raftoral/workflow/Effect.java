@@ -5,20 +5,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call to the outside world. The active node runs it and records its outcome, a value or an exception; other replicas
- * take the outcome from the journal.
+ * A side effect: a call from a workflow to an external system. The run's owner executes it and records its return value
+ * or exception. Other replicas read that outcome from the journal.
  *
- * <p>The {@code with…} methods return a changed copy.
+ * <p>The {@code with…} methods return a modified copy.
  */
 public interface Effect<T extends @Nullable Object> {
 
-  /** The effect's name. */
+  /** Returns the name of the side effect. */
   String name();
 
-  /** Sets how often the effect may run when nodes fail. Default: {@link Delivery#AT_LEAST_ONCE}. */
+  /**
+   * Sets the delivery guarantee, which determines whether the side effect may be executed again after a node failure.
+   * The default is {@link Delivery#AT_LEAST_ONCE}.
+   */
   Effect<T> withDelivery(Delivery delivery);
 
-  /** Sets when to try again after a failure. Default: {@link RetryPolicy#NONE}. */
+  /** Sets the retry policy. The default is {@link RetryPolicy#NONE}. */
   Effect<T> withRetry(RetryPolicy retry);
 
   /**
@@ -29,57 +32,59 @@ public interface Effect<T extends @Nullable Object> {
   Effect<T> withTimeout(Duration timeout);
 
   /**
-   * Limits the time of all attempts together, the waits between them included. No attempt begins later, and the last one is
-   * interrupted. Takes two more positions of the journal, for reading the clock.
+   * Sets a timeout for all attempts together, including backoff. When it expires, the current attempt is interrupted
+   * and no further attempt starts. It uses two additional journal positions to read the clock.
    */
   Effect<T> withTotalTimeout(Duration timeout);
 
   /**
-   * Interrupts an attempt that reports no {@linkplain EffectContext#progress() progress} for so long, which then has failed
-   * with {@link java.util.concurrent.TimeoutException}.
+   * Sets the time after which an attempt that reports no {@linkplain EffectContext#progress() progress} is interrupted.
+   * The attempt then fails with {@link java.util.concurrent.TimeoutException}.
    */
   Effect<T> withHeartbeatTimeout(Duration timeout);
 
   /**
-   * Sets how to find out what became of an {@link Delivery#AT_MOST_ONCE} effect whose outcome was lost, because its node died
-   * or it took too long. Without it the workflow gets {@link OutcomeUnknownException}.
+   * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect after a node failure or
+   * timeout. Without a verifier, the workflow receives an {@link OutcomeUnknownException}.
    */
   Effect<T> withVerify(EffectVerifier<T> verifier);
 
   /**
-   * Sets what a replica does in place of the effect when it takes the outcome from the journal. Default: nothing. For local
-   * bookkeeping such as warming a cache; it must not touch the outside world, and cannot change the outcome.
+   * Sets a callback that a replica invokes when it reads the outcome from the journal instead of executing the side
+   * effect. There is none by default. Use it for local bookkeeping, such as warming a cache. It must not interact with
+   * external systems and cannot change the outcome.
    */
   Effect<T> withNoOp(Consumer<T> noOp);
 
   /**
-   * Records with what the effect is called, so that people who look at the run find out what was sent. It is written as JSON before the
-   * effect begins, kept with its outcome for as long as the run, and cut after 4 KiB. Leave out what nobody is to read there. It has no
-   * influence on the run, and may differ between nodes and releases. Nothing is recorded while a member runs release 0.2.0 or older.
+   * Records the side effect's input, so that operators can see what was sent. The input is serialized as JSON before
+   * the side effect starts, truncated to 4 KiB, and stored with the outcome for as long as the run is retained. Omit
+   * data that operators must not read. The recorded input does not affect the run and may differ between nodes and
+   * releases. Nothing is recorded while a member runs release 0.2.0 or older.
    *
-   * @param input any value that Jackson writes
+   * @param input any value that Jackson can serialize
    */
   default Effect<T> withRecordedInput(@Nullable Object input) {
     return this;
   }
 
   /**
-   * Lets the effect run only when a queue has a place for it: see {@link Queues}. Effects of all workflows that name the same queue share
-   * its limits, on whichever nodes they run. Timeouts count from when the body begins. It may be said, changed and left out with any
-   * release.
+   * Requires a permit from the named queue before the side effect executes; see {@link Queues}. All side effects that
+   * name the same queue share its limits, across workflows and nodes. Timeouts count from when the body starts. Any
+   * release of your service may add, change or remove the limit.
    *
-   * <p>The effect asks for a place before each attempt, and has it until its body has really returned: also if it was interrupted and does
-   * not listen. A body that throws after an interrupt, or whose node died or was cut off, says nothing of the service that it has called:
-   * its place is kept for at least {@link QueueLimits#keptFor} from when it began. One that catches the interrupt and returns frees its
-   * place at once.
+   * <p>The side effect acquires a permit before each attempt and holds it until the body returns, even if the body
+   * ignores an interrupt. If the body throws after an interrupt, or its node fails or is partitioned, the remote
+   * service may still be processing the call. The permit is then retained until at least {@link QueueLimits#keptFor}
+   * after the body started. A body that catches the interrupt and returns releases its permit immediately.
    *
-   * @param queue its name; while there is none, the effect waits
+   * @param queue the queue name; if the queue does not exist, the side effect waits until it is created
    */
   default Effect<T> withLimit(String queue) {
     return withLimit(QueueEntry.in(queue));
   }
 
-  /** Lets the effect wait in a queue with a key or a priority; see {@link #withLimit(String)}. */
+  /** Requires a permit from a queue, requested with a concurrency key or priority; see {@link #withLimit(String)}. */
   default Effect<T> withLimit(QueueEntry entry) {
     throw new UnsupportedOperationException("effects cannot wait in queue " + entry.queue() + " here");
   }
@@ -96,11 +101,11 @@ public interface Effect<T extends @Nullable Object> {
   }
 
   /**
-   * Runs the effect, or takes its outcome from the journal.
+   * Executes the side effect and returns its result, or replays the outcome recorded in the journal.
    *
-   * @throws SideEffectFailedException if the last attempt threw an exception, on every replica alike
-   * @throws OutcomeUnknownException if an {@link Delivery#AT_MOST_ONCE} effect began, and its outcome was lost
-   * @throws LimitExceededException if the outcome's encoding is larger than a payload may be
+   * @throws SideEffectFailedException on every replica, if the last attempt threw an exception
+   * @throws OutcomeUnknownException if an {@link Delivery#AT_MOST_ONCE} side effect started and its outcome was lost
+   * @throws LimitExceededException if the encoded outcome exceeds the maximum payload size
    */
   T call();
 }

@@ -2,16 +2,16 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** The call would exceed a limit, which the message names. Nothing was done. */
+/** Thrown when a call would exceed the limit named in the message. The call has no effect. */
 public final class LimitExceededException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception without a cause. */
+  /** Creates an exception without a cause. */
   public LimitExceededException(String message) {
     super(message);
   }
 
-  /** An exception with a cause, null if there is none. */
+  /** Creates an exception with a cause, which may be null. */
   public LimitExceededException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -2,16 +2,16 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** The node was closed, or stopped because of a failure that its log explains. */
+/** Thrown when the node has been closed or has stopped after a failure. The node's log explains the failure. */
 public final class NodeStoppedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception without a cause. */
+  /** Creates an exception without a cause. */
   public NodeStoppedException(String message) {
     super(message);
   }
 
-  /** An exception with a cause, null if there is none. */
+  /** Creates an exception with a cause, which may be null. */
   public NodeStoppedException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

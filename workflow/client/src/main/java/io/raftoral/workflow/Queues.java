@@ -3,69 +3,79 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * Creates and manages queues, in which runs wait until there is room for them; see {@link RaftoralClient#queues} and {@link
- * StartOptions#withQueue(QueueEntry)}. Queues are replicated: their limits hold for the whole cluster, whatever happens to nodes.
+ * Creates and manages queues, which limit the concurrency and start rate of runs and side effects. Queues are
+ * replicated: their limits apply to the whole cluster and hold through node failures. See {@link RaftoralClient#queues}
+ * and {@link StartOptions#withQueue(QueueEntry)}.
  *
- * <p>Every method that changes something returns when that is committed, and may be repeated.
+ * <p>Every modifying method returns once the change is committed, and can be retried.
  */
 public interface Queues {
-  /** The revision of a queue that is not there; see {@link #ifUnchanged}. */
+  /** The revision of a queue that does not exist; see {@link #ifUnchanged}. */
   String NO_QUEUE = "none";
 
   /**
-   * The same, for somebody who has looked at a queue and wants to act on what he saw: a change is refused if another one has come first.
+   * Returns a view that uses optimistic locking: a change is refused if the queue has changed since the given revision.
    *
    * <pre>{@code
    * QueueDescription seen = queues.describe("payments");
    * queues.ifUnchanged(seen.revision()).put("payments", seen.limits().withRunning(5));
    * }</pre>
    *
-   * @param revision of the description, or {@link #NO_QUEUE} to create one; empty for any
-   * @return refuses changes with code {@code ID_IN_USE}
+   * @param revision the revision from a description, {@link #NO_QUEUE} to create a queue, or empty to match any
+   *     revision
+   * @return a view that refuses conflicting changes with code {@code ID_IN_USE}
    */
   Queues ifUnchanged(String revision);
 
   /**
-   * Creates a queue, or gives the one of this name other limits, which take effect at once. Runs that have begun go on: a lower
-   * limit holds as soon as enough of them have ended.
+   * Creates a queue or replaces its limits, with immediate effect. Active runs continue, so a lower limit is reached
+   * only once enough of them have ended.
    *
-   * @param name at most {@value QueueEntry#MAX_NAME_BYTES} bytes of UTF-8
-   * @throws RefusedException with code {@code UNAVAILABLE} while a member of the cluster runs an older release
+   * @param name the queue name, at most {@value QueueEntry#MAX_NAME_BYTES} bytes of UTF-8
+   * @throws RefusedException with code {@code UNAVAILABLE} while a cluster member runs a release that does not support
+   *     queues
    */
   void put(String name, QueueLimits limits);
 
   /**
-   * What a service says whenever it starts: creates the queue, or gives it these limits if they are others than were declared before.
-   * So what an operator has {@linkplain #put put} since stays, until a release declares something new.
+   * Creates a queue, or updates its limits only if they differ from the previous declaration. Call this at service
+   * startup. Limits that an operator has {@linkplain #put put} remain in effect until a release declares different
+   * ones.
    */
   void declare(String name, QueueLimits limits);
 
-  /** Lets no more runs begin. Those that have begun go on, and more are taken. */
+  /** Stops dispatching from the queue. Active runs continue, and the queue still accepts new runs. */
   void pause(String name);
 
-  /** Ends a pause, and lets a queue that drains take runs again. */
+  /** Resumes a paused or draining queue, so that it both dispatches and accepts runs. */
   void resume(String name);
 
-  /** Takes no more runs: those that wait begin as there is room. */
+  /** Stops accepting new runs. Runs that are already queued still start as permits become available. */
   void drain(String name);
 
-  /** Ends all runs that wait at this moment, as {@link RunStatus#TERMINATED}. They are gone a moment later if there are thousands. */
+  /**
+   * Ends all currently queued runs as {@link RunStatus#TERMINATED}. With thousands of runs, this completes shortly
+   * after the call returns.
+   */
   void purge(String name);
 
-  /** The same once, however often it is asked for with this {@code requestId}: a repetition ends none that have come meanwhile. */
+  /**
+   * Terminates all currently queued runs idempotently. Repeating the call with the same {@code requestId} does not
+   * affect runs queued since the first call.
+   */
   void purge(String name, String requestId);
 
   /**
-   * Deletes a queue in which no runs wait. Those that have begun go on. Nothing happens if there is none of this name.
+   * Deletes a queue that has no queued runs. Active runs continue. Does nothing if the queue does not exist.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if some wait
+   * @throws RefusedException with code {@code BAD_REQUEST} if runs are queued
    */
   void delete(String name);
 
   /**
-   * Describes a queue.
+   * Returns a queue's limits and current state.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if there is none of this name
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the queue does not exist
    */
   QueueDescription describe(String name);
 

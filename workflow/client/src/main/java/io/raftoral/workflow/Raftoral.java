@@ -2,15 +2,17 @@ package io.raftoral.workflow;
 
 import io.raftoral.workflow.base.JavaRelease;
 
-/** The entry point: configures a node. */
+/** The entry point for configuring and starting an embedded node. */
 public final class Raftoral {
   private Raftoral() {}
 
   /**
-   * Configures a node of a cluster, which {@link NodeBuilder#start()} starts.
+   * Returns a builder for a cluster node. Call {@link NodeBuilder#start()} to start the node.
    *
-   * @param name the node's name, one of those given to {@link NodeBuilder#peers}; letters, digits, {@code . _ -}
-   * @throws ConfigurationException if the name is empty or has other characters, or if Java is older than 25
+   * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain letters, digits and
+   *     {@code . _ -}
+   * @throws ConfigurationException if the name is empty or contains other characters, or if the Java version is older
+   *     than 25
    */
   public static NodeBuilder node(String name) {
     if (!JavaRelease.RUNS_NODES) {

@@ -2,7 +2,10 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** The superclass of all exceptions that Raftoral throws to its users. Messages say what happened, to what, and what to do. */
+/**
+ * The base class of the exceptions that Raftoral throws to application code. Messages state what failed and what to do
+ * about it.
+ */
 public abstract sealed class RaftoralException extends RuntimeException
     permits BranchFailedException,
         ConfigurationException,

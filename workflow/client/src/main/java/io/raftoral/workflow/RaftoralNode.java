@@ -2,32 +2,35 @@ package io.raftoral.workflow;
 
 import java.time.Duration;
 
-/** A running node. Safe for use by several threads. */
+/** A running node of a Raftoral cluster. This interface is thread-safe. */
 public interface RaftoralNode extends AutoCloseable {
 
-  /** The node's name. */
+  /** Returns the node's name. */
   String name();
 
-  /** The address at which it listens: {@code host:port}, with the real port. */
+  /** Returns the listen address as {@code host:port}, with the port that was actually bound. */
   String address();
 
-  /** A client that sends its requests to this node, and is closed with it. */
+  /** Returns a client that sends its requests to this node and is closed together with it. */
   RaftoralClient client();
 
-  /** The node's status. Blocks while the state's digest is computed. */
+  /** Returns the node's status. Blocks while the digest of the replicated state is computed. */
   NodeStatus status();
 
   /**
-   * The node's health. Constant time, so it may be asked often: counts and digests nothing. Works after the node has closed,
-   * too.
+   * Returns the node's health. It takes constant time and computes no counts or digests, so it is suitable for frequent
+   * polling. It also works after the node is closed.
    */
   default NodeHealth health() {
     throw new UnsupportedOperationException("node " + name() + " does not report its health");
   }
 
   /**
-   * Transfers leadership to another node; returns when it has moved. Effects in flight on this node are interrupted, and the
-   * new leader repeats those that may run more than once; with {@link Owners#EVERY_NODE} none is. Does nothing if this node does not lead.
+   * Transfers leadership to another node and waits for the transfer to complete. Does nothing if this node is not the
+   * leader.
+   *
+   * <p>Side effects in flight on this node are interrupted, and the new leader executes the at-least-once ones again.
+   * With {@link Owners#EVERY_NODE}, no side effect is interrupted.
    *
    * @throws RefusedException with code {@code UNAVAILABLE} if no other node took over
    */
@@ -36,23 +39,29 @@ public interface RaftoralNode extends AutoCloseable {
   }
 
   /**
-   * Stops like {@link #close()}, but first waits until no at-most-once effect is in flight here, since the outcome of one
-   * that is interrupted would be unknown. Meanwhile the node serves requests, and begins all effects but those. With {@link
-   * Owners#EVERY_NODE} it begins none, waits for effects of both kinds, and hands each workflow over when its effect has ended.
+   * Waits for at-most-once side effects in flight on this node to finish, then shuts down like {@link #close()}.
+   * Interrupting them would leave their outcome unknown. While draining, the node serves requests and starts only
+   * at-least-once side effects.
    *
-   * @param drain how long to wait at most
+   * <p>With {@link Owners#EVERY_NODE}, the node starts no side effects, waits for both kinds, and hands off each
+   * workflow once its side effect has finished.
+   *
+   * @param drain the maximum time to wait
    */
   default void close(Duration drain) {
     close();
   }
 
-  /** Stops cleanly: transfers leadership if possible, makes the state durable, releases port and directory. */
+  /**
+   * Shuts down gracefully: transfers leadership if possible, persists the state, and releases the port and data
+   * directory.
+   */
   @Override
   void close();
 
   /**
-   * Stops as if the process had been killed, for demonstrations and tests: nothing more is sent or written, connections are
-   * reset, threads are abandoned. The directory can be opened again at once.
+   * Simulates a process crash, for tests and demos. The node stops sending and writing, resets its connections and
+   * abandons its threads. The data directory can be reopened immediately.
    */
   void kill();
 }

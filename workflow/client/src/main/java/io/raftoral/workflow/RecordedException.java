@@ -8,30 +8,30 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An exception that was thrown on some node, as the cluster has recorded it: class name, message, the application's lines, cause
- * and suppressed exceptions. It prints like the original one, and is the cause of the exceptions that clients and workflows get.
- * Long traces and texts are cut.
+ * The recorded form of an exception thrown on a node: its class name, message, application stack frames, cause and
+ * suppressed exceptions. It prints like the original, and is the cause of the exceptions that clients and workflows
+ * receive. Long stack traces and strings are truncated.
  */
 public final class RecordedException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Class name of what was thrown. */
+  /** The class name of the original exception. */
   private final String type;
 
-  /** Names of its superclasses. */
+  /** The names of the original exception's superclasses. */
   private final ArrayList<String> supertypes;
 
-  /** What it had besides a message, as JSON by the names of the fields. */
+  /** The original exception's fields as JSON, by field name. */
   private final TreeMap<String, String> fields;
 
   /**
-   * Records an exception.
+   * Creates the recorded form of an exception.
    *
-   * @param type the name of its class
-   * @param supertypes names of its superclasses, nearest first
-   * @param message empty if it had none
-   * @param trace innermost first
-   * @param fields as JSON, by their names
+   * @param type the class name of the original exception
+   * @param supertypes the names of its superclasses, nearest first
+   * @param message its message, or empty if it had none
+   * @param trace its stack frames, innermost first
+   * @param fields its fields as JSON, by field name
    */
   public RecordedException(
       String type,
@@ -47,22 +47,24 @@ public final class RecordedException extends Exception {
     setStackTrace(trace.toArray(StackTraceElement[]::new));
   }
 
-  /** The name of the exception's class. */
+  /** Returns the class name of the original exception. */
   public String type() {
     return type;
   }
 
-  /** What the exception had besides a message, as JSON by the names of its fields; empty if that cannot be written. */
+  /**
+   * Returns the original exception's fields as JSON, by field name. The map is empty if they could not be serialized.
+   */
   public Map<String, String> fields() {
     return Collections.unmodifiableMap(fields);
   }
 
-  /** Whether an exception of exactly this class was thrown. */
+  /** Returns whether the original exception was of exactly the given class. */
   public boolean is(Class<? extends Throwable> thrown) {
     return type.equals(thrown.getName());
   }
 
-  /** Whether an exception of this class or a subclass was thrown. */
+  /** Returns whether the original exception was of the given class or a subclass. */
   public boolean isA(Class<? extends Throwable> thrown) {
     return is(thrown) || supertypes.contains(thrown.getName()) || thrown == Throwable.class;
   }

@@ -1,44 +1,49 @@
 package io.raftoral.workflow;
 
-/** A request was refused, and certainly not carried out. */
+/** Thrown when a request is refused. The request is guaranteed not to have been executed. */
 public final class RefusedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** Why a request was refused. */
+  /** The reason why a request was refused. */
   public enum Code {
-    /** There is no leader at present; try again. */
+    /** The cluster currently has no leader. Retry the request. */
     NO_LEADER,
-    /** The cluster is overloaded; try again later. */
+    /** The cluster is overloaded. Retry the request later. */
     OVERLOADED,
-    /** No run has this id. */
+    /** The requested run, schedule or queue does not exist. */
     UNKNOWN_WORKFLOW,
     /** No such workflow type is registered. */
     UNKNOWN_TYPE,
-    /** The id belongs to a run with another type or input. */
+    /**
+     * The ID belongs to a run with a different type or input, or the request conflicts with an existing schedule,
+     * deduplication key or revision.
+     */
     ID_IN_USE,
     /** The request or its input is invalid. */
     BAD_REQUEST,
     /** The run has ended, and accepts no more requests. */
     RUN_ENDED,
-    /** The node is being stopped, or failed; or some node lacks what the request needs. Try again. */
+    /**
+     * The node is shutting down or has failed, or a node lacks something that the request requires. Retry the request.
+     */
     UNAVAILABLE
   }
 
   /** Why the request was refused. */
   private final Code code;
 
-  /** A refusal for a reason, with a message that says what was refused and what to do. */
+  /** Creates an exception with a reason code and a message that states what was refused and what to do. */
   public RefusedException(Code code, String message) {
     super(message);
     this.code = code;
   }
 
-  /** Why the request was refused. */
+  /** Returns the reason why the request was refused. */
   public Code code() {
     return code;
   }
 
-  /** Whether the same request may succeed later. */
+  /** Returns whether the same request may succeed if it is retried later. */
   public boolean retryable() {
     return code == Code.NO_LEADER || code == Code.OVERLOADED || code == Code.UNAVAILABLE;
   }

@@ -3,19 +3,19 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request got no answer in time: it may have been carried out or not. It is safe to repeat with the same ids, at any
- * time and from anywhere: a start is known by its workflow id, a signal or update by its request id, which the message
- * names if none was given.
+ * Thrown when a request receives no response in time, so it may or may not have been executed. It is safe to retry with
+ * the same IDs, at any time and from any client. A start is deduplicated by its workflow ID, and a signal or update by
+ * its request ID. If the caller supplied no request ID, the message contains the generated one.
  */
 public sealed class RequestOutcomeUnknownException extends RaftoralException permits StillRunningException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception without a cause. */
+  /** Creates an exception without a cause. */
   public RequestOutcomeUnknownException(String message) {
     super(message);
   }
 
-  /** An exception with a cause, null if there is none. */
+  /** Creates an exception with a cause, which may be null. */
   public RequestOutcomeUnknownException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

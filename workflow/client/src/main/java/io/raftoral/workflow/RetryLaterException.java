@@ -3,30 +3,30 @@ package io.raftoral.workflow;
 import java.time.Duration;
 
 /**
- * Thrown by a side effect whose target has said when it may be asked again, as servers do with status 429 and {@code Retry-After}. If the
- * effect's {@link RetryPolicy} allows a further attempt, it begins after this time, or after the policy's own wait if that is longer. The
- * wait is as durable as all others.
+ * Thrown by a side effect to set a minimum delay before its next attempt, for example after HTTP status 429 with
+ * {@code Retry-After}. If the {@link RetryPolicy} allows another attempt, it starts after this delay or the policy's
+ * backoff, whichever is longer. The delay is durable.
  *
- * <p>Runs that were begun while a member of the cluster had release 0.2.0 or an older one wait as the policy says.
+ * <p>Runs that started while a cluster member ran release 0.2.0 or older use only the policy's backoff.
  */
 public final class RetryLaterException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** In whole milliseconds: replicas read it from the journal. */
+  /** The delay in whole milliseconds, as replicas read it from the journal. */
   private final long delayMs;
 
   /**
-   * The target has refused for now.
+   * Creates an exception that delays the next attempt.
    *
-   * @param delay how long it wants to be left alone; nothing negative counts
-   * @param cause what it has answered
+   * @param delay the minimum delay before the next attempt; a negative value is treated as zero
+   * @param cause the failure reported by the external service
    */
   public RetryLaterException(Duration delay, Throwable cause) {
     super("may be asked again in " + delay + ": " + cause, cause);
     delayMs = delay.isNegative() ? 0 : delay.toMillis();
   }
 
-  /** How long the target wants to be left alone. */
+  /** Returns the minimum delay before the next attempt. */
   public Duration delay() {
     return Duration.ofMillis(delayMs);
   }

@@ -4,17 +4,19 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * When a failed side effect is tried again. Attempts and the time between them are durable: both survive failover.
+ * Determines whether and when a failed side effect is retried. The attempt count and backoff timers are durable and
+ * survive failover.
  *
- * @param maxAttempts the number of attempts, the first one included; at least 1
- * @param initialBackoff how long to wait after the first failure; doubles with each further one
- * @param maxBackoff the longest wait
- * @param nonRetryable names of exception classes after which there is no further attempt; a subclass counts too
- * @param notExecuted names of exception classes that prove that the effect did not happen: a refused connection, a
- *     declined card. Only after one of these is an {@link Delivery#AT_MOST_ONCE} effect tried again; a subclass counts
- *     too
- * @param jitter by which part of itself a wait is lengthened at most, 0 to 1, so that effects that failed together are not
- *     retried together. The part follows from the effect's key, so it is the same on every replica
+ * @param maxAttempts the maximum number of attempts, including the first; at least 1
+ * @param initialBackoff the delay after the first failure; it doubles after each further failure
+ * @param maxBackoff the maximum delay between attempts
+ * @param nonRetryable the names of exception classes that are never retried, including their subclasses
+ * @param notExecuted the names of exception classes, including their subclasses, that prove the side effect was not
+ *     performed, such as a refused connection or a declined card. An {@link Delivery#AT_MOST_ONCE} side effect is
+ *     retried only after one of these
+ * @param jitter the maximum fraction, from 0 to 1, by which a delay is extended so that side effects that failed
+ *     together do not retry together. The actual fraction is derived from the side effect's key, so it is the same on
+ *     every replica
  */
 public record RetryPolicy(
     int maxAttempts,
@@ -24,10 +26,10 @@ public record RetryPolicy(
     List<String> notExecuted,
     double jitter) {
 
-  /** A single attempt: a failure is final. */
+  /** The policy that makes a single attempt and never retries. */
   public static final RetryPolicy NONE = new RetryPolicy(1, Duration.ZERO, Duration.ZERO, List.of(), List.of(), 0);
 
-  /** Checks the ranges and copies the list. */
+  /** Validates the ranges and copies the lists. */
   public RetryPolicy {
     nonRetryable = List.copyOf(nonRetryable);
     notExecuted = List.copyOf(notExecuted);
@@ -43,7 +45,10 @@ public record RetryPolicy(
     }
   }
 
-  /** Tries up to {@code maxAttempts} times, waiting {@code initialBackoff} first, then longer, up to a minute. */
+  /**
+   * Returns a policy of up to {@code maxAttempts} attempts with exponential backoff. The delay starts at
+   * {@code initialBackoff} and is capped at one minute, or at {@code initialBackoff} if that is longer.
+   */
   public static RetryPolicy exponential(int maxAttempts, Duration initialBackoff) {
     Duration minute = Duration.ofMinutes(1);
     return new RetryPolicy(
@@ -55,27 +60,27 @@ public record RetryPolicy(
         0);
   }
 
-  /** A policy whose waits grow up to this one. */
+  /** Returns a copy with the given maximum delay between attempts. */
   public RetryPolicy withMaxBackoff(Duration longest) {
     return new RetryPolicy(maxAttempts, initialBackoff, longest, nonRetryable, notExecuted, jitter);
   }
 
-  /** A policy without a further attempt after one of these exceptions. */
+  /** Returns a copy that never retries after the given exception types. */
   public RetryPolicy notOn(List<Class<? extends Throwable>> exceptions) {
     return new RetryPolicy(maxAttempts, initialBackoff, maxBackoff, names(exceptions), notExecuted, jitter);
   }
 
-  /** A policy by which an effect that threw one of these exceptions did not happen. */
+  /** Returns a copy that treats the given exception types as proof that the side effect was not performed. */
   public RetryPolicy notExecutedOn(List<Class<? extends Throwable>> exceptions) {
     return new RetryPolicy(maxAttempts, initialBackoff, maxBackoff, nonRetryable, names(exceptions), jitter);
   }
 
-  /** A policy whose waits are spread; see {@link #jitter}. */
+  /** Returns a copy with the given {@link #jitter}, from 0 to 1. */
   public RetryPolicy withJitter(double changed) {
     return new RetryPolicy(maxAttempts, initialBackoff, maxBackoff, nonRetryable, notExecuted, changed);
   }
 
-  /** A policy whose waits are not spread. */
+  /** Creates a policy without jitter. */
   public RetryPolicy(
       int maxAttempts,
       Duration initialBackoff,
@@ -89,7 +94,7 @@ public record RetryPolicy(
     return exceptions.stream().map(Class::getName).toList();
   }
 
-  /** How long to wait after attempt number {@code attempt} failed. */
+  /** Returns the delay, before jitter, that follows the failure of the given attempt. Attempts are numbered from 1. */
   public Duration backoffAfter(int attempt) {
     long factor = 1L << Math.min(attempt - 1, 30);
     Duration backoff =

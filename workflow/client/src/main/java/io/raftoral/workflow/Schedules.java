@@ -6,30 +6,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and manages schedules, which start runs again and again; see {@link RaftoralClient#schedules}. Schedules are
- * replicated: each due time starts one run, whatever happens to nodes. The run's id is the schedule's, followed by {@code @} and
- * the time, such as {@code report@2027-01-31T05:00:00Z}.
+ * Creates and manages schedules, which start runs on a recurring basis; see {@link RaftoralClient#schedules}. Schedules
+ * are replicated: each due time starts one run, even if nodes fail. The workflow ID is the schedule ID followed by
+ * {@code @} and the due time, such as {@code report@2027-01-31T05:00:00Z}.
  *
- * <p>Every method returns when its effect is committed, and may be repeated.
+ * <p>Every modifying method returns once the change is committed, and can be retried.
  */
 public interface Schedules {
 
   /**
-   * Creates a schedule. If there is an equal one of this id, nothing changes.
+   * Creates a schedule. Does nothing if an identical schedule with this ID exists.
    *
-   * @param id at most 200 bytes of UTF-8
-   * @throws RefusedException with code {@code ID_IN_USE} if there is another one of this id, {@code BAD_REQUEST} if the
-   *     cron expression is invalid or never due, {@code UNKNOWN_TYPE}
+   * @param id the schedule ID, at most 200 bytes of UTF-8
+   * @throws RefusedException with code {@code ID_IN_USE} if a different schedule has this ID, {@code BAD_REQUEST} if
+   *     the cron expression is invalid or never due, or {@code UNKNOWN_TYPE} if the workflow type is not registered
    */
   <I> void create(
       String id, ScheduleTiming timing, WorkflowType<I, ? extends @Nullable Object> type, I input, ScheduleOptions options);
 
-  /** Creates a schedule by the name of the workflow's type, with the input as JSON. */
+  /** Creates a schedule from a workflow type name and JSON input. */
   void create(String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options);
 
   /**
-   * Creates a schedule for a workflow class, by its entry method, such as {@code Cleanup::run}: the compiler checks the
-   * types.
+   * Creates a schedule from a reference to a workflow's entry method, such as {@code Cleanup::run}. The compiler checks
+   * the input type.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> void create(
@@ -37,28 +37,28 @@ public interface Schedules {
     createOf(id, timing, options, entry, input);
   }
 
-  /** Creates a schedule for a workflow class whose entry method returns nothing. */
+  /** Creates a schedule for a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object> void create(
       String id, ScheduleTiming timing, Entry.OneVoid<W, A> entry, A input, ScheduleOptions options) {
     createOf(id, timing, options, entry, input);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has no parameter. */
+  /** Creates a schedule for an entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, R extends @Nullable Object> void create(
       String id, ScheduleTiming timing, Entry.None<W, R> entry, ScheduleOptions options) {
     createOf(id, timing, options, entry);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has two parameters. */
+  /** Creates a schedule for an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> void create(
       String id, ScheduleTiming timing, Entry.Two<W, A, B, R> entry, A first, B second, ScheduleOptions options) {
     createOf(id, timing, options, entry, first, second);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has three parameters. */
+  /** Creates a schedule for an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
@@ -67,20 +67,20 @@ public interface Schedules {
     createOf(id, timing, options, entry, first, second, third);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has no parameter and returns nothing. */
+  /** Creates a schedule for a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W> void create(String id, ScheduleTiming timing, Entry.NoneVoid<W> entry, ScheduleOptions options) {
     createOf(id, timing, options, entry);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has two parameters and returns nothing. */
+  /** Creates a schedule for a void entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object> void create(
       String id, ScheduleTiming timing, Entry.TwoVoid<W, A, B> entry, A first, B second, ScheduleOptions options) {
     createOf(id, timing, options, entry, first, second);
   }
 
-  /** Creates a schedule for a workflow class whose entry method has three parameters and returns nothing. */
+  /** Creates a schedule for a void entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void create(
       String id, ScheduleTiming timing, Entry.ThreeVoid<W, A, B, C> entry, A first, B second, C third, ScheduleOptions options) {
@@ -94,29 +94,30 @@ public interface Schedules {
   }
 
   /**
-   * Creates a schedule, or changes the one of this id to what is said here; one that is so already is left as it is. So a service can
-   * put its schedules whenever it starts, and a release may bring other times.
+   * Creates a schedule or updates the existing one with this ID. An identical schedule is left unchanged, so a service
+   * can call this at every startup and change the timing in a later release.
    *
-   * <p>A schedule that is changed goes on: it stays paused if it is, keeps its counts, and a time that has come or waits for the run
-   * before still gets its run, with the new input. Runs that are open go on as they began.
+   * <p>An updated schedule keeps its paused state and its counters. A time that is already due, or is waiting for the
+   * previous run, still starts a run, with the new input. Open runs are not affected.
    *
-   * @param id at most 200 bytes of UTF-8
-   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression is invalid or never due, {@code UNKNOWN_TYPE}, or
-   *     {@code UNAVAILABLE} if there is another one of this id while a member of the cluster runs an older release
+   * @param id the schedule ID, at most 200 bytes of UTF-8
+   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression is invalid or never due,
+   *     {@code UNKNOWN_TYPE} if the workflow type is not registered, or {@code UNAVAILABLE} if a different schedule has
+   *     this ID while a cluster member runs a release that cannot update schedules
    */
   default <I> void put(
       String id, ScheduleTiming timing, WorkflowType<I, ? extends @Nullable Object> type, I input, ScheduleOptions options) {
     throw new UnsupportedOperationException("schedule \"" + id + "\" can only be created here, and not changed");
   }
 
-  /** Creates or changes a schedule by the name of the workflow's type, with the input as JSON. */
+  /** Creates or updates a schedule from a workflow type name and JSON input. */
   default void put(String id, ScheduleTiming timing, String type, String inputJson, ScheduleOptions options) {
     throw new UnsupportedOperationException("schedule \"" + id + "\" can only be created here, and not changed");
   }
 
   /**
-   * Creates or changes a schedule for a workflow class, by its entry method; see {@link #put(String, ScheduleTiming, WorkflowType,
-   * Object, ScheduleOptions)}. The compiler checks the types.
+   * Creates or updates a schedule from a reference to an entry method with no parameters; see {@link #put(String,
+   * ScheduleTiming, WorkflowType, Object, ScheduleOptions)}. The compiler checks the types.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, R extends @Nullable Object> void put(
@@ -124,21 +125,21 @@ public interface Schedules {
     putOf(id, timing, options, entry);
   }
 
-  /** Creates or changes a schedule by an entry method with one parameter. */
+  /** Creates or updates a schedule for an entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> void put(
       String id, ScheduleTiming timing, Entry.One<W, A, R> entry, A input, ScheduleOptions options) {
     putOf(id, timing, options, entry, input);
   }
 
-  /** Creates or changes a schedule by an entry method with two parameters. */
+  /** Creates or updates a schedule for an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> void put(
       String id, ScheduleTiming timing, Entry.Two<W, A, B, R> entry, A first, B second, ScheduleOptions options) {
     putOf(id, timing, options, entry, first, second);
   }
 
-  /** Creates or changes a schedule by an entry method with three parameters. */
+  /** Creates or updates a schedule for an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
@@ -147,27 +148,27 @@ public interface Schedules {
     putOf(id, timing, options, entry, first, second, third);
   }
 
-  /** Creates or changes a schedule by an entry method without parameters that returns nothing. */
+  /** Creates or updates a schedule for a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W> void put(String id, ScheduleTiming timing, Entry.NoneVoid<W> entry, ScheduleOptions options) {
     putOf(id, timing, options, entry);
   }
 
-  /** Creates or changes a schedule by an entry method with one parameter that returns nothing. */
+  /** Creates or updates a schedule for a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object> void put(
       String id, ScheduleTiming timing, Entry.OneVoid<W, A> entry, A input, ScheduleOptions options) {
     putOf(id, timing, options, entry, input);
   }
 
-  /** Creates or changes a schedule by an entry method with two parameters that returns nothing. */
+  /** Creates or updates a schedule for a void entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object> void put(
       String id, ScheduleTiming timing, Entry.TwoVoid<W, A, B> entry, A first, B second, ScheduleOptions options) {
     putOf(id, timing, options, entry, first, second);
   }
 
-  /** Creates or changes a schedule by an entry method with three parameters that returns nothing. */
+  /** Creates or updates a schedule for a void entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void put(
       String id, ScheduleTiming timing, Entry.ThreeVoid<W, A, B, C> entry, A first, B second, C third, ScheduleOptions options) {
@@ -181,48 +182,49 @@ public interface Schedules {
   }
 
   /**
-   * The same, for somebody who has looked at a schedule and wants to act on what he saw: each change is refused if another one has come
-   * first. So of two people who change the same schedule none undoes the other's change unseen, and of two who trigger it one is
-   * told that a run has begun.
+   * Returns a view that uses optimistic locking: a change is refused if the schedule has changed since the given
+   * revision. This prevents lost updates. If two callers trigger the schedule at the same revision, only one starts a
+   * run and the other is refused.
    *
    * <pre>{@code
    * ScheduleDescription seen = schedules.describe("report");
    * schedules.ifUnchanged(seen.revision()).put("report", ScheduleTiming.every(Duration.ofHours(2)), Report::run, seen.options());
    * }</pre>
    *
-   * @param revision of the description; empty for any
-   * @return refuses changes with code {@code ID_IN_USE}, or {@code UNAVAILABLE} while a member runs an older release
+   * @param revision the revision from a description, or empty to match any revision
+   * @return a view that refuses conflicting changes with code {@code ID_IN_USE}, and changes with {@code UNAVAILABLE}
+   *     while a member runs an older release
    */
   default Schedules ifUnchanged(String revision) {
     throw new UnsupportedOperationException("nobody knows here whether a schedule has changed");
   }
 
-  /** Pauses a schedule. Runs that already wait for another one to end are started all the same. */
+  /** Pauses a schedule. Runs that are already waiting for a previous run to end still start. */
   void pause(String id);
 
-  /** Resumes a paused schedule. Times that have passed meanwhile are skipped; see {@link #backfill}. */
+  /** Resumes a paused schedule. Times that were due during the pause are skipped; see {@link #backfill}. */
   void resume(String id);
 
   /**
-   * Starts runs for due times in a range that have none: all at once if the schedule allows overlap, otherwise one after the
-   * other.
+   * Starts a run for each due time in a range that does not have one yet. The runs are concurrent if the schedule
+   * allows overlap, and sequential otherwise.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive
-   * @throws RefusedException with code {@code BAD_REQUEST} if the range has more than 1000 due times, or none
+   * @throws RefusedException with code {@code BAD_REQUEST} if the range contains no due times or more than 1000
    */
   void backfill(String id, Instant from, Instant to);
 
-  /** Starts a run now, in addition to the schedule's times. */
+  /** Starts a run now, in addition to the scheduled runs. */
   void trigger(String id);
 
-  /** Deletes a schedule. Its open runs go on; waiting ones are not started. */
+  /** Deletes a schedule. Its open runs continue, but runs waiting to be started are discarded. */
   void delete(String id);
 
   /**
-   * Describes a schedule.
+   * Returns a schedule's definition and current state.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if there is none of this id
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the schedule does not exist
    */
   ScheduleDescription describe(String id);
 

@@ -1,40 +1,43 @@
 package io.raftoral.workflow;
 
-/** A side effect failed with an exception, which is kept by name so that every replica sees the same. */
+/**
+ * Thrown to workflow code when a side effect fails. The original exception is recorded by class name, so that every
+ * replica sees the same failure.
+ */
 public final class SideEffectFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** Class name of what was thrown. */
+  /** The class name of the original exception. */
   private final String failureType;
 
-  /** Message of what was thrown. */
+  /** The message of the original exception. */
   private final String failureMessage;
 
-  /** A failure of an effect, with the class name and message of what it threw. */
+  /** Creates an exception from the side effect's name and the class name and message of the original exception. */
   public SideEffectFailedException(String effect, String failureType, String failureMessage) {
     super(effect + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.failureType = failureType;
     this.failureMessage = failureMessage;
   }
 
-  /** The name of the exception's class, as the effect threw it. */
+  /** Returns the class name of the exception that the side effect threw. */
   public String failureType() {
     return failureType;
   }
 
-  /** The exception's message, empty if it had none. */
+  /** Returns the message of the original exception, or an empty string if it had none. */
   public String failureMessage() {
     return failureMessage;
   }
 
-  /** Whether an exception of exactly this class was thrown. */
+  /** Returns whether the original exception was of exactly the given class. */
   public boolean is(Class<? extends Throwable> type) {
     return failureType.equals(type.getName());
   }
 
   /**
-   * Whether an exception of this class or a subclass was thrown. For runs from before all nodes had release 0.2.0, only the
-   * class itself is known.
+   * Returns whether the original exception was of the given class or a subclass. For runs that predate the upgrade of
+   * all nodes to release 0.2.0, only the exact class matches.
    */
   public boolean isA(Class<? extends Throwable> type) {
     return is(type) || getCause() instanceof RecordedException recorded && recorded.isA(type);

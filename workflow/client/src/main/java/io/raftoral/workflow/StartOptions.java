@@ -8,16 +8,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Options for starting a run.
  *
- * @param timeout how long the run may take, with all runs that continue it, before it ends with {@link RunStatus#TIMED_OUT}.
- *     If it is in a {@linkplain WorkflowContext#saga saga} by then, it is cancelled and has another hour to compensate. Null
- *     for no limit
- * @param idReuse whether a new run begins if the last one of its id has ended
- * @param signal a signal that the run gets in the same step, whether it is new or not; null for none
- * @param requestId of 1 to 256 bytes: a repeated start with the same id finds the run that it began, ended or not, and does not
- *     signal twice. Null for a new id with each call, which is enough unless the caller itself may restart and repeat the call
- * @param headers what goes with the run besides its input, such as a tenant or a trace, by name; see {@link #withHeader}
- * @param delay how long the run waits before its code begins; see {@link #withDelay}
- * @param queue where the run waits for its turn; null if it begins at once
+ * @param timeout the maximum duration of the run, including its continue-as-new successors, or null for no limit. When
+ *     it expires, the run ends as {@link RunStatus#TIMED_OUT}. A run that is in a {@linkplain WorkflowContext#saga
+ *     saga} at that point is cancelled and has one more hour to compensate
+ * @param idReuse whether a new run starts if the previous run with this ID has ended
+ * @param signal a signal delivered atomically with the start, whether or not the run already exists; null for none
+ * @param requestId the deduplication ID, 1 to 256 bytes. Repeating a start with the same request ID returns the
+ *     original run, even if it has ended, and does not deliver the signal again. If null, each call generates an ID,
+ *     which is sufficient unless the caller may restart and repeat the call
+ * @param headers named metadata attached to the run, such as a tenant or trace context; see {@link #withHeader}
+ * @param delay how long the run waits before its code starts; see {@link #withDelay}
+ * @param queue the queue in which the run waits for a permit, or null for none
  */
 public record StartOptions(
     @Nullable Duration timeout,
@@ -27,19 +28,22 @@ public record StartOptions(
     Map<String, String> headers,
     Duration delay,
     @Nullable QueueEntry queue) {
-  /** The most headers that a run has. */
+  /** The maximum number of headers per run. */
   public static final int MAX_HEADERS = 64;
 
-  /** How long names and values of a run's headers may be together, in bytes of UTF-8. */
+  /** The maximum total size of a run's header names and values, in bytes of UTF-8. */
   public static final int MAX_HEADER_BYTES = 16 << 10;
 
-  /** The longest delay: ten years. */
+  /** The maximum start delay: ten years. */
   public static final Duration MAX_DELAY = Duration.ofDays(3653);
 
-  /** No limit on how long the run may take. */
+  /** The default options: no timeout, ID reuse, signal, headers, delay or queue. */
   public static final StartOptions DEFAULT = new StartOptions(null);
 
-  /** Checks that {@code timeout} is positive, {@code delay} not negative, and that there are not too many headers. */
+  /**
+   * Validates that {@code timeout} is positive, that {@code delay} is in range and not combined with a queue, and that
+   * the headers are within their limits.
+   */
   public StartOptions {
     if (timeout != null && (timeout.isNegative() || timeout.isZero())) {
       throw new ConfigurationException("the timeout of a run must be positive, but is " + timeout);
@@ -54,7 +58,7 @@ public record StartOptions(
     headers = Headers.checked(headers);
   }
 
-  /** Options for a run that waits in no queue. */
+  /** Creates options without a queue. */
   public StartOptions(
       @Nullable Duration timeout,
       IdReuse idReuse,
@@ -65,7 +69,7 @@ public record StartOptions(
     this(timeout, idReuse, signal, requestId, headers, delay, null);
   }
 
-  /** Options for a run that begins at once. */
+  /** Creates options without a delay or queue. */
   public StartOptions(
       @Nullable Duration timeout,
       IdReuse idReuse,
@@ -75,57 +79,61 @@ public record StartOptions(
     this(timeout, idReuse, signal, requestId, headers, Duration.ZERO);
   }
 
-  /** Options with a timeout alone, null for none. */
+  /** Creates options that set only a timeout, or none if it is null. */
   public StartOptions(@Nullable Duration timeout) {
     this(timeout, IdReuse.NEVER, null, null, Map.of());
   }
 
-  /** Options with a timeout, null for none. */
+  /** Returns a copy with the given run timeout. */
   public StartOptions withTimeout(Duration changed) {
     return new StartOptions(changed, idReuse, signal, requestId, headers, delay, queue);
   }
 
   /**
-   * Options for a run whose code begins after a delay, such as a reminder next week. It is a run from the start on: it is found by its
-   * id, can be cancelled, and gets the signals that it was sent meanwhile. Its timeout counts from the end of the delay. Runs that it
-   * continues as begin at once. Refused while a member of the cluster runs an older release.
+   * Returns a copy that delays the start of the workflow code, for example to send a reminder next week. The run exists
+   * immediately: it can be found by ID and cancelled, and signals sent during the delay are buffered. The timeout
+   * counts from the end of the delay. Continue-as-new successors are not delayed. The start is refused while a cluster
+   * member runs a release that does not support delays.
    *
-   * @param changed at most {@link #MAX_DELAY}
+   * @param changed the delay, at most {@link #MAX_DELAY}
    */
   public StartOptions withDelay(Duration changed) {
     return new StartOptions(timeout, idReuse, signal, requestId, headers, changed, queue);
   }
 
-  /** Options with another {@code idReuse}. */
+  /** Returns a copy with the given ID reuse policy. */
   public StartOptions withIdReuse(IdReuse changed) {
     return new StartOptions(timeout, changed, signal, requestId, headers, delay, queue);
   }
 
   /**
-   * Options with a signal: the start begins a run if there is none, and signals it either way, in one step. If the run has ended
-   * and its id may not be reused, the start is refused with {@link RefusedException.Code#RUN_ENDED}.
+   * Returns a copy for signal-with-start, which atomically starts the run if it does not exist and signals it in either
+   * case. If the run has ended and its ID cannot be reused, the start is refused with
+   * {@link RefusedException.Code#RUN_ENDED}.
    *
-   * @param value of the type that the workflow expects
+   * @param value the signal's value, of the type that the workflow expects
    */
   public StartOptions withSignal(String name, @Nullable Object value) {
     return new StartOptions(timeout, idReuse, new StartSignal(name, value, false), requestId, headers, delay, queue);
   }
 
-  /** Options with a signal whose value is JSON; see {@link #withSignal}. */
+  /** Returns a copy for signal-with-start, with the signal's value given as JSON; see {@link #withSignal}. */
   public StartOptions withSignalJson(String name, String json) {
     return new StartOptions(timeout, idReuse, new StartSignal(name, json, true), requestId, headers, delay, queue);
   }
 
-  /** Options with a {@code requestId}. */
+  /** Returns a copy with the given request ID, which makes the start idempotent. */
   public StartOptions withRequestId(String changed) {
     return new StartOptions(timeout, idReuse, signal, changed, headers, delay, queue);
   }
 
   /**
-   * Options with one more header, or another value for it. The run keeps its headers as long as it is kept itself, and hands them
-   * on to its children and to the runs that it continues as. Workflow code and effects read them with {@link Workflow#headers()}.
+   * Returns a copy with the given header added or replaced. Headers are retained as long as the run, and are inherited
+   * by its children and continue-as-new successors. Workflow code and side effects read them with
+   * {@link Workflow#headers()}.
    *
-   * @throws ConfigurationException beyond {@value #MAX_HEADERS} headers, or {@value #MAX_HEADER_BYTES} bytes of all together
+   * @throws ConfigurationException if there would be more than {@value #MAX_HEADERS} headers or
+   *     {@value #MAX_HEADER_BYTES} bytes in total
    */
   public StartOptions withHeader(String name, String value) {
     Map<String, String> more = new TreeMap<>(headers);
@@ -133,31 +141,34 @@ public record StartOptions(
     return withHeaders(more);
   }
 
-  /** Options with these headers in place of all others; see {@link #withHeader}. */
+  /** Returns a copy with all headers replaced by the given ones; see {@link #withHeader}. */
   public StartOptions withHeaders(Map<String, String> changed) {
     return new StartOptions(timeout, idReuse, signal, requestId, changed, delay, queue);
   }
 
   /**
-   * Options for a run that waits in a queue until there is room for it; see {@link #withQueue(QueueEntry)}.
+   * Returns a copy that makes the run wait in the named queue for a permit; see {@link #withQueue(QueueEntry)}.
    *
-   * @param name of a queue that is there: see {@link Queues#put}
+   * @param name the name of an existing queue; see {@link Queues#put}
    */
   public StartOptions withQueue(String name) {
     return withQueue(QueueEntry.in(name));
   }
 
   /**
-   * Options for a run that waits in a queue until there is room for it. It is a run from the start on: it is found by its id, can be
-   * cancelled, and keeps the signals that it was sent meanwhile. Its timeout begins with its code. It has its place until it ends, with
-   * all runs that continue it, unless it gives the place back for a {@linkplain QueueLimits#longSleep long sleep}. Refused while a member
-   * of the cluster runs an older release.
+   * Returns a copy that makes the run wait in a queue for a permit. The run exists immediately: it can be found by ID
+   * and cancelled, and signals sent while it is queued are buffered. The timeout counts from when its code starts. The
+   * run and its continue-as-new successors hold the permit until the last one ends, unless it is released for a
+   * {@linkplain QueueLimits#longSleep long sleep}. The start is refused while a cluster member runs a release that does
+   * not support queues.
    */
   public StartOptions withQueue(QueueEntry entry) {
     return new StartOptions(timeout, idReuse, signal, requestId, headers, delay, entry);
   }
 
-  /** Without a queue as earlier releases have it, since programs may keep it. */
+  /**
+   * Returns a string that omits an unset queue, to match the format of earlier releases that programs may have stored.
+   */
   @Override
   public String toString() {
     return "StartOptions[timeout=" + timeout + ", idReuse=" + idReuse + ", signal=" + signal + ", requestId=" + requestId + ", headers="

@@ -3,26 +3,26 @@ package io.raftoral.workflow;
 import java.util.Optional;
 
 /**
- * The run did not end in the time that the caller was willing to wait. It goes on, and its result can be awaited again; {@link
- * WorkflowHandle#awaitResult()} waits however long it takes.
+ * Thrown when a run does not end within the caller's timeout. The run continues, and its result can be awaited again.
+ * {@link WorkflowHandle#awaitResult()} waits without a time limit.
  */
 public final class StillRunningException extends RequestOutcomeUnknownException {
   private static final long serialVersionUID = 1L;
 
-  /** What keeps all nodes from running it; empty if nothing does. */
+  /** The reason why the run is blocked on every node, or empty if it is not. */
   private final String problem;
 
   /**
-   * Creates the exception with a message that names the run and the time.
+   * Creates an exception with a message that names the run and the timeout.
    *
-   * @param problem what keeps all nodes from running it; empty if nothing is known to
+   * @param problem the reason why the run is blocked on every node, or empty if it is not known to be blocked
    */
   public StillRunningException(String message, String problem) {
     super(message);
     this.problem = problem;
   }
 
-  /** Why no node can run the workflow at present, with each node's reason; empty if one can. */
+  /** Returns each node's reason if the run is currently blocked on every node, or empty if a node can execute it. */
   public Optional<String> problem() {
     return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
   }

@@ -3,10 +3,9 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of a workflow class that was started by its entry method, so that the compiler knows the result's type. Safe for
- * use by several threads.
+ * A type-safe handle to a run that was started from a reference to its entry method. Handles are thread-safe.
  *
- * @param <W> the class
- * @param <R> what its entry method returns
+ * @param <W> the workflow class
+ * @param <R> the return type of its entry method
  */
 public interface TypedRun<W, R extends @Nullable Object> extends WorkflowHandle<R>, WorkflowCalls<W> {}

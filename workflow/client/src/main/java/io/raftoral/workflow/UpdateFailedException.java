@@ -1,28 +1,28 @@
 package io.raftoral.workflow;
 
-/** A workflow's validator refused an update, or its handler failed. */
+/** Thrown when an update is rejected by its validator or its handler throws an exception. */
 public final class UpdateFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** Class name of what was thrown. */
+  /** The class name of the original exception. */
   private final String failureType;
 
-  /** Message of what was thrown. */
+  /** The message of the original exception. */
   private final String failureMessage;
 
-  /** A failure of an update, with the class name and message of what was thrown. */
+  /** Creates an exception from the update's name and the class name and message of the original exception. */
   public UpdateFailedException(String update, String failureType, String failureMessage) {
     super(update + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.failureType = failureType;
     this.failureMessage = failureMessage;
   }
 
-  /** The name of the exception's class, as the workflow threw it. */
+  /** Returns the class name of the exception that the validator or handler threw. */
   public String failureType() {
     return failureType;
   }
 
-  /** The exception's message, empty if it had none. */
+  /** Returns the message of the original exception, or an empty string if it had none. */
   public String failureMessage() {
     return failureMessage;
   }

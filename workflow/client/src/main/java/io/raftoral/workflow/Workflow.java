@@ -17,15 +17,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The operations of {@link WorkflowContext} as static methods, for classes with {@code @DistributedWorkflow} and the code that
- * they call.
+ * Provides the operations of {@link WorkflowContext} as static methods, for {@code @DistributedWorkflow} classes and
+ * the code they call.
  *
- * <p>All methods but {@link #isRunning} and {@link #isEffect} throw {@link IllegalStateException} on a thread that runs no workflow.
+ * <p>All methods except {@link #isRunning} and {@link #isEffect} throw {@link IllegalStateException} on a thread that
+ * is not executing a workflow.
  */
 public final class Workflow {
   private Workflow() {}
 
-  /** The context of the workflow that runs on this thread. */
+  /** Returns the context of the workflow that is executing on the current thread. */
   public static WorkflowContext context() {
     if (!isRunning()) {
       throw new IllegalStateException(
@@ -35,137 +36,156 @@ public final class Workflow {
     return Current.workflow();
   }
 
-  /** Whether a workflow runs on this thread. */
+  /** Returns whether the current thread is executing a workflow. */
   public static boolean isRunning() {
     return JavaRelease.RUNS_NODES && Current.isWorkflow();
   }
 
-  /** Whether a side effect runs on this thread: what is called there is no part of the workflow's code, and is not recorded by itself. */
+  /**
+   * Returns whether the current thread is executing a side effect. Calls made inside a side effect are not workflow
+   * code and are not recorded separately.
+   */
   public static boolean isEffect() {
     return JavaRelease.RUNS_NODES && Current.isEffect();
   }
 
-  /** The id under which the run was started. */
+  /** Returns the workflow ID with which the run was started. */
   public static String id() {
     return context().workflowId();
   }
 
-  /** The run's headers, in workflow code, effects and queries; see {@link WorkflowContext#headers}. */
+  /**
+   * Returns the run's headers. Available in workflow code, side effects and queries; see
+   * {@link WorkflowContext#headers}.
+   */
   public static Map<String, String> headers() {
     return context().headers();
   }
 
   /**
-   * For which time a schedule has started the run, such as the day that a report is about; empty if none has. See {@link
-   * WorkflowContext#dueTime}.
+   * Returns the scheduled time of this run, or empty if it was not started by a schedule. Use it, for example, to
+   * determine which day a report covers. See {@link WorkflowContext#dueTime}.
    */
   public static Optional<Instant> dueTime() {
     return context().dueTime();
   }
 
-  /** Sleeps durably; see {@link WorkflowContext#sleep}. */
+  /** Sleeps on a durable timer; see {@link WorkflowContext#sleep}. */
   public static void sleep(Duration duration) {
     context().sleep(duration);
   }
 
-  /** Sleeps durably until {@code time}; does not wait if that has passed. See {@link WorkflowContext#sleepUntil}. */
+  /**
+   * Sleeps on a durable timer until {@code time}, or returns immediately if that time has passed. See
+   * {@link WorkflowContext#sleepUntil}.
+   */
   public static void sleepUntil(Instant time) {
     context().sleepUntil(time);
   }
 
-  /** The time, the same on every replica; see {@link WorkflowContext#now}. */
+  /** Returns the current time, recorded so that every replica sees the same value; see {@link WorkflowContext#now}. */
   public static Instant now() {
     return context().now();
   }
 
-  /** A random UUID, the same on every replica. */
+  /** Returns a random UUID that is the same on every replica. */
   public static UUID randomUuid() {
     return context().randomUuid();
   }
 
-  /** The outcome of a computation that may not be repeated; see {@link WorkflowContext#compute}. */
+  /** Computes a nondeterministic value once and records it for replay; see {@link WorkflowContext#compute}. */
   public static <T extends @Nullable Object> T compute(
       String name, Class<? super T> type, Supplier<T> computation) {
     return context().compute(name, type, computation);
   }
 
-  /** Waits for a signal; see {@link WorkflowContext#receive(String, Class)}. */
+  /**
+   * Waits for the next signal with the given name and returns its value; see {@link WorkflowContext#receive(String,
+   * Class)}.
+   */
   public static <T extends @Nullable Object> T receive(String signal, Class<? super T> type) {
     return context().receive(signal, type);
   }
 
-  /** Waits for a signal for at most {@code timeout}; empty if none came. */
+  /** Waits up to {@code timeout} for the next signal with the given name. Returns its value, or empty on timeout. */
   public static <T> Optional<T> receive(String signal, Class<T> type, Duration timeout) {
     return context().receive(signal, type, timeout);
   }
 
-  /** The next signal of a name if one waits; see {@link WorkflowContext#poll}. */
+  /**
+   * Receives the next pending signal with the given name, if any, without waiting; see {@link WorkflowContext#poll}.
+   */
   public static <T> Optional<T> poll(String signal, Class<T> type) {
     return context().poll(signal, type);
   }
 
-  /** Waits until a condition holds; see {@link WorkflowContext#await(BooleanSupplier)}. */
+  /** Waits until a condition is true; see {@link WorkflowContext#await(BooleanSupplier)}. */
   public static void await(BooleanSupplier condition) {
     context().await(condition);
   }
 
-  /** Waits until a condition holds, for at most {@code timeout}; returns whether it does. */
+  /** Waits up to {@code timeout} for a condition to become true, and returns whether it did. */
   public static boolean await(BooleanSupplier condition, Duration timeout) {
     return context().await(condition, timeout);
   }
 
-  /** Waits until a condition holds, but not beyond {@code deadline}; returns whether it does. */
+  /** Waits until a condition is true or {@code deadline} passes, and returns whether the condition is true. */
   public static boolean await(BooleanSupplier condition, Instant deadline) {
     return context().await(condition, deadline);
   }
 
-  /** Runs tasks in parallel branches; see {@link WorkflowContext#all}. */
+  /** Runs tasks in parallel branches and returns their results in order; see {@link WorkflowContext#all}. */
   public static <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
     return context().all(tasks);
   }
 
   /**
-   * Runs a task with each of several inputs, in parallel branches, as in {@code Workflow.all(regions, this::ask)}; returns the
-   * results in the order of the inputs.
+   * Runs a task once per input, in parallel branches, and returns the results in input order. Example:
+   * {@code Workflow.all(regions, this::ask)}.
    */
   public static <A extends @Nullable Object, T extends @Nullable Object> List<T> all(
       Collection<? extends A> inputs, BranchTask<A, T> task) {
     return context().all(inputs, task);
   }
 
-  /** Runs tasks in parallel branches, {@code atOnce} at a time; see {@link WorkflowContext#all(List, int)}. */
+  /**
+   * Runs tasks in parallel branches, at most {@code atOnce} concurrently; see {@link WorkflowContext#all(List, int)}.
+   */
   public static <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
     return context().all(tasks, atOnce);
   }
 
   /**
-   * Runs a task with each of several inputs, {@code atOnce} at a time, as in {@code Workflow.all(parts, 20, this::convert)}; see {@link
-   * WorkflowContext#all(List, int)}.
+   * Runs a task once per input, in at most {@code atOnce} concurrent branches. Example: {@code Workflow.all(parts, 20,
+   * this::convert)}. See {@link WorkflowContext#all(List, int)}.
    */
   public static <A extends @Nullable Object, T extends @Nullable Object> List<T> all(
       Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
     return context().all(inputs, atOnce, task);
   }
 
-  /** The result of the first task that succeeds; see {@link WorkflowContext#any}. */
+  /** Runs tasks in parallel and returns the first successful result; see {@link WorkflowContext#any}. */
   public static <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks) {
     return context().any(tasks);
   }
 
-  /** The result or exception of the first task that ends; see {@link WorkflowContext#race}. */
+  /**
+   * Runs tasks in parallel and returns the result, or throws the exception, of the first to finish; see
+   * {@link WorkflowContext#race}.
+   */
   public static <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks) {
     return context().race(tasks);
   }
 
-  /** Starts another workflow; see {@link WorkflowContext#startChild}. */
+  /** Starts a child workflow without waiting for it to finish; see {@link WorkflowContext#startChild}. */
   public static <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input) {
     return context().startChild(type, id, input);
   }
 
   /**
-   * Starts a run of another workflow class by its entry method, such as {@code Part::run}; see {@link
-   * WorkflowContext#startChild}. The compiler checks the types.
+   * Starts a child workflow from a reference to its entry method, such as {@code Part::run}. The compiler checks the
+   * input and result types. See {@link WorkflowContext#startChild}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, R extends @Nullable Object> ChildWorkflow<R> startChild(
@@ -173,27 +193,27 @@ public final class Workflow {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id, input);
   }
 
-  /** Starts a run of another workflow class whose entry method returns nothing. */
+  /** Starts a child workflow from a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.OneVoid<W, A> entry, String id, A input) {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id, input);
   }
 
-  /** Starts a run of another workflow class whose entry method has no parameter. */
+  /** Starts a child workflow from an entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, R extends @Nullable Object> ChildWorkflow<R> startChild(Entry.None<W, R> entry, String id) {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id);
   }
 
-  /** Starts a run of another workflow class whose entry method has two parameters. */
+  /** Starts a child workflow from an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> ChildWorkflow<R> startChild(
       Entry.Two<W, A, B, R> entry, String id, A first, B second) {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second);
   }
 
-  /** Starts a run of another workflow class whose entry method has three parameters. */
+  /** Starts a child workflow from an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
@@ -202,20 +222,20 @@ public final class Workflow {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second, third);
   }
 
-  /** Starts a run of another workflow class whose entry method has no parameter and returns nothing. */
+  /** Starts a child workflow from a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W> ChildWorkflow<@Nullable Void> startChild(Entry.NoneVoid<W> entry, String id) {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id);
   }
 
-  /** Starts a run of another workflow class whose entry method has two parameters and returns nothing. */
+  /** Starts a child workflow from a void entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, B extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second);
   }
 
-  /** Starts a run of another workflow class whose entry method has three parameters and returns nothing. */
+  /** Starts a child workflow from a void entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
@@ -225,7 +245,8 @@ public final class Workflow {
   }
 
   /**
-   * Starts a run of another workflow class, and says what becomes of it if this run ends first; see {@link ParentClosePolicy}.
+   * Starts a child workflow with a {@link ParentClosePolicy}, which determines what happens to the child if this run
+   * ends first. The entry method has no parameters.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, R extends @Nullable Object> ChildWorkflow<R> startChild(
@@ -233,14 +254,14 @@ public final class Workflow {
     return startChildOf(onClose, entry, id);
   }
 
-  /** Starts a run of a class whose entry method has one parameter, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from an entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, R extends @Nullable Object> ChildWorkflow<R> startChild(
       Entry.One<W, A, R> entry, String id, A input, ParentClosePolicy onClose) {
     return startChildOf(onClose, entry, id, input);
   }
 
-  /** Starts a run of a class whose entry method has two parameters, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
@@ -249,7 +270,7 @@ public final class Workflow {
     return startChildOf(onClose, entry, id, first, second);
   }
 
-  /** Starts a run of a class whose entry method has three parameters, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
@@ -258,27 +279,27 @@ public final class Workflow {
     return startChildOf(onClose, entry, id, first, second, third);
   }
 
-  /** Starts a run of a class whose entry method has no parameter and returns nothing, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W> ChildWorkflow<@Nullable Void> startChild(Entry.NoneVoid<W> entry, String id, ParentClosePolicy onClose) {
     return startChildOf(onClose, entry, id);
   }
 
-  /** Starts a run of a class whose entry method has one parameter and returns nothing, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.OneVoid<W, A> entry, String id, A input, ParentClosePolicy onClose) {
     return startChildOf(onClose, entry, id, input);
   }
 
-  /** Starts a run of a class whose entry method has two parameters and returns nothing, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from a void entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, B extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second, ParentClosePolicy onClose) {
     return startChildOf(onClose, entry, id, first, second);
   }
 
-  /** Starts a run of a class whose entry method has three parameters and returns nothing, with a policy for the end of this one. */
+  /** Starts a child workflow with a parent close policy, from a void entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
@@ -288,8 +309,8 @@ public final class Workflow {
   }
 
   /**
-   * Starts a run of another workflow class that waits in a queue until there is room for it; see {@link
-   * WorkflowContext#startChild(WorkflowType, String, Object, ParentClosePolicy, QueueEntry)}.
+   * Starts a child workflow that waits in a queue for a permit. The entry method has no parameters. See
+   * {@link WorkflowContext#startChild(WorkflowType, String, Object, ParentClosePolicy, QueueEntry)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, R extends @Nullable Object> ChildWorkflow<R> startChild(
@@ -297,14 +318,14 @@ public final class Workflow {
     return startChildOf(queue, entry, id);
   }
 
-  /** Starts a run of a class whose entry method has one parameter, which waits in a queue. */
+  /** Starts a queued child workflow from an entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, R extends @Nullable Object> ChildWorkflow<R> startChild(
       Entry.One<W, A, R> entry, String id, A input, QueueEntry queue) {
     return startChildOf(queue, entry, id, input);
   }
 
-  /** Starts a run of a class whose entry method has two parameters, which waits in a queue. */
+  /** Starts a queued child workflow from an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
@@ -313,7 +334,7 @@ public final class Workflow {
     return startChildOf(queue, entry, id, first, second);
   }
 
-  /** Starts a run of a class whose entry method has three parameters, which waits in a queue. */
+  /** Starts a queued child workflow from an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
@@ -322,27 +343,27 @@ public final class Workflow {
     return startChildOf(queue, entry, id, first, second, third);
   }
 
-  /** Starts a run of a class whose entry method has no parameter and returns nothing, which waits in a queue. */
+  /** Starts a queued child workflow from a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W> ChildWorkflow<@Nullable Void> startChild(Entry.NoneVoid<W> entry, String id, QueueEntry queue) {
     return startChildOf(queue, entry, id);
   }
 
-  /** Starts a run of a class whose entry method has one parameter and returns nothing, which waits in a queue. */
+  /** Starts a queued child workflow from a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.OneVoid<W, A> entry, String id, A input, QueueEntry queue) {
     return startChildOf(queue, entry, id, input);
   }
 
-  /** Starts a run of a class whose entry method has two parameters and returns nothing, which waits in a queue. */
+  /** Starts a queued child workflow from a void entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, B extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second, QueueEntry queue) {
     return startChildOf(queue, entry, id, first, second);
   }
 
-  /** Starts a run of a class whose entry method has three parameters and returns nothing, which waits in a queue. */
+  /** Starts a queued child workflow from a void entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
@@ -365,36 +386,44 @@ public final class Workflow {
     return (ChildWorkflow<R>) context().startChild(start.type(), id, start.input(), ParentClosePolicy.TERMINATE, queue);
   }
 
-  /** A child of this run, or of the one that it continues; see {@link WorkflowContext#child(String, Class)}. */
+  /**
+   * Returns a handle to a child workflow of this run or of the run it continues; see
+   * {@link WorkflowContext#child(String, Class)}.
+   */
   public static <R extends @Nullable Object> ChildWorkflow<R> child(String id, Class<R> resultType) {
     return context().child(id, resultType);
   }
 
-  /** The same, for a child whose result has type parameters. */
+  /** Returns a handle to an existing child workflow with a generic result type; see {@link #child(String, Class)}. */
   public static <R extends @Nullable Object> ChildWorkflow<R> child(String id, TypeRef<R> resultType) {
     return context().child(id, resultType);
   }
 
-  /** Runs steps that can be undone; see {@link WorkflowContext#saga}. */
+  /** Runs a saga: a sequence of steps that are compensated if it fails. See {@link WorkflowContext#saga}. */
   public static <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
     return context().saga(steps);
   }
 
-  /** Ends this run and goes on as a new one; see {@link WorkflowContext#continueAsNew}. */
+  /**
+   * Ends this run and starts a new one with the same ID and an empty journal; see
+   * {@link WorkflowContext#continueAsNew}.
+   */
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public static <T> T continueAsNew(@Nullable Object input) {
     return context().continueAsNew(input);
   }
 
-  /** The same with options, such as whether the new run takes over the children of this one. */
+  /**
+   * Ends this run and continues as a new one, with options such as whether the new run inherits this run's children.
+   */
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public static <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     return context().continueAsNew(input, options);
   }
 
   /**
-   * Ends this run and goes on as a new one, of a class whose entry method has several parameters; see {@link
-   * WorkflowContext#continueAsNew}.
+   * Ends this run and continues as a new one, passing several arguments to the entry method; see
+   * {@link WorkflowContext#continueAsNew}.
    */
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public static <T> T continueAsNew(@Nullable Object first, @Nullable Object second, @Nullable Object... more) {
@@ -405,40 +434,46 @@ public final class Workflow {
     return context().continueAsNew(input);
   }
 
-  /** How many journal positions the run has passed; see {@link WorkflowContext#journalLength}. */
+  /** Returns the number of journal positions used so far; see {@link WorkflowContext#journalLength}. */
   public static long journalLength() {
     return context().journalLength();
   }
 
-  /** The version of a changed place in the code that this run has to use; see {@link WorkflowContext#version}. */
+  /** Returns which version of a code change this run must execute; see {@link WorkflowContext#version}. */
   public static int version(String changeId, int newest) {
     return context().version(changeId, newest);
   }
 
-  /** Whether this run has the new code of a place that was changed once. */
+  /**
+   * Returns whether this run must execute the new code of a change that has only two versions; see {@link #version}.
+   */
   public static boolean changed(String changeId) {
     return context().changed(changeId);
   }
 
-  /** Random numbers, the same on every replica; see {@link WorkflowContext#random}. */
+  /**
+   * Returns a random number generator that produces the same sequence on every replica; see
+   * {@link WorkflowContext#random}.
+   */
   public static RandomGenerator random() {
     return context().random();
   }
 
-  /** A logger that is silent on followers and in rebuilt runs; see {@link WorkflowContext#logger}. */
+  /** Returns a logger that writes nothing on shadows or during replay; see {@link WorkflowContext#logger}. */
   public static Logger logger() {
     return context().logger();
   }
 
-  /** Waits until everything this run has assigned so far is committed. */
+  /** Waits until all of this run's assignments to replicated variables so far are committed. */
   public static void commit() {
     context().commit();
   }
 
   /**
-   * The context of the side effect that runs on this thread, with its keys and fencing token.
+   * Returns the context of the side effect executing on the current thread, including its idempotency keys and fencing
+   * token.
    *
-   * @throws IllegalStateException outside a side effect
+   * @throws IllegalStateException if called outside a side effect
    */
   public static EffectContext effect() {
     if (!isEffect()) {
@@ -449,27 +484,39 @@ public final class Workflow {
     return Current.effect();
   }
 
-  /** The side effect's key for this attempt, the same for every execution of it; see {@link EffectContext}. */
+  /**
+   * Returns the idempotency key of the current side effect attempt. The key is unchanged if the attempt is executed
+   * again after a failover; see {@link EffectContext}.
+   */
   public static String idempotencyKey() {
     return effect().idempotencyKey();
   }
 
-  /** The side effect's key for all its attempts: what most targets should deduplicate by. */
+  /**
+   * Returns a key shared by all attempts of the current side effect. Most external services should deduplicate by this
+   * key.
+   */
   public static String operationKey() {
     return effect().operationKey();
   }
 
-  /** Reports the progress of a long side effect, and has that of earlier attempts. */
+  /**
+   * Returns the object through which a long-running side effect reports progress and reads the progress of earlier
+   * attempts.
+   */
   public static EffectProgress progress() {
     return effect().progress();
   }
 
-  /** A number that grows when another node takes the workflow over, so that a target can refuse requests of the one before. */
+  /**
+   * Returns a fencing token that increases when another node takes over the workflow. An external service can use it to
+   * reject requests from a previous owner.
+   */
   public static long fencingToken() {
     return effect().fencingToken();
   }
 
-  /** The number of the side effect's attempt, from 1. */
+  /** Returns the attempt number of the current side effect, starting at 1. */
   public static int attempt() {
     return effect().attempt();
   }

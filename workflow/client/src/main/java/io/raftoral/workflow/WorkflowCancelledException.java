@@ -3,18 +3,18 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The run or branch was cancelled. Thrown once, by the operation at which the code waits. The code may compensate without being
- * interrupted again, and should then let the exception pass.
+ * Thrown to workflow code when its run or branch is cancelled. It is thrown once, by the operation in which the code is
+ * waiting. The code can then compensate without being interrupted again, and should rethrow the exception afterwards.
  */
 public final class WorkflowCancelledException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** An exception without a cause. */
+  /** Creates an exception without a cause. */
   public WorkflowCancelledException(String message) {
     super(message);
   }
 
-  /** An exception with a cause, null if there is none. */
+  /** Creates an exception with a cause, which may be null. */
   public WorkflowCancelledException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -17,62 +17,64 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The durable operations of a running workflow. Each occupies the next position of the run's journal: the active node performs
- * it once and records the outcome, which other replicas and later restarts take from there.
+ * Provides the durable operations available to a running workflow. Each operation occupies the next position in the
+ * run's journal. The run's owner (the node that executes it) performs the operation once and records the outcome. Other
+ * replicas and later replays read the outcome from the journal.
  *
- * <p>Use it on the workflow's own thread only, and not after the run. On a thread that lost its right to run, operations throw an
- * {@link Error}, which workflow code must not catch.
+ * <p>Use the context only on the workflow's own thread, and only until the run ends. If the thread is no longer allowed
+ * to execute the run, operations throw an {@link Error}, which workflow code must not catch.
  */
 public interface WorkflowContext {
 
-  /** The id under which the run was started. */
+  /** Returns the workflow ID with which the run was started. */
   String workflowId();
 
-  /** The run's type. */
+  /** Returns the name of the run's workflow type. */
   String workflowType();
 
-  /** The version of the type that this run was started with. */
+  /** Returns the version of the workflow type with which this run was started. */
   int workflowVersion();
 
   /**
-   * The headers with which the run was started, or the run that has started it or continues as it; in the order of their names.
-   * See {@link StartOptions#withHeader}.
+   * Returns the run's headers, sorted by name. They are set at the start, or inherited from the parent or the run that
+   * this one continues. See {@link StartOptions#withHeader}.
    */
   default Map<String, String> headers() {
     return Map.of();
   }
 
   /**
-   * For which time a schedule has started the run: its due time, however late it began, or when {@link Schedules#trigger} was called.
-   * The runs that it continues as have the same. Empty if no schedule has started it.
+   * Returns the scheduled time of this run, or empty if it was not started by a schedule. This is the due time, however
+   * late the run actually started, or the time at which {@link Schedules#trigger} was called. It is preserved by
+   * continue-as-new.
    */
   default Optional<Instant> dueTime() {
     return Optional.empty();
   }
 
   /**
-   * Declares a variable whose every assignment is a checkpoint.
+   * Declares a replicated variable, whose every assignment is recorded as a checkpoint.
    *
-   * @param name the variable's name in the journal and in {@code describe}
-   * @param initial its value before the first assignment, which is no checkpoint
+   * @param name the variable name in the journal and in {@code describe}
+   * @param initial the value before the first assignment; it is not checkpointed
    */
   <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, Class<? super T> type, T initial);
 
-  /** Declares a replicated variable of a type with arguments, such as a list of items. */
+  /** Declares a replicated variable of a generic type, such as {@code List<Item>}. */
   default <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial) {
     throw unsupported(type);
   }
 
   /**
-   * Describes a call to the outside world, which {@link Effect#call()} runs.
+   * Defines a side effect, a call to an external system, which {@link Effect#call()} then executes.
    *
-   * @param name the effect's name in the journal, and for the outside world
-   * @param type the outcome's type; {@code Void.class} for none
-   * @param body what to do; it runs on the active node only
+   * @param name the name of the side effect, as seen in the journal and by external systems
+   * @param type the result type, or {@code Void.class} if there is no result
+   * @param body the code to execute; it runs only on the run's owner
    */
   <T extends @Nullable Object> Effect<T> sideEffect(String name, Class<? super T> type, EffectBody<T> body);
 
-  /** Describes a call to the outside world whose result has type arguments, such as a list of items. */
+  /** Defines a side effect with a generic result type, such as {@code List<Item>}. */
   default <T extends @Nullable Object> Effect<T> sideEffect(String name, TypeRef<T> type, EffectBody<T> body) {
     throw unsupported(type);
   }
@@ -83,78 +85,84 @@ public interface WorkflowContext {
 
   // --------------------------------------------------------------------------------------------- waiting
 
-  /** Sleeps durably, across restarts and changes of leader. Never wakes early. */
+  /** Sleeps on a durable timer, which survives restarts and leader changes. Never wakes early. */
   void sleep(Duration duration);
 
-  /** Sleeps durably until {@code time} has come on the group's clock; does not wait if it has. */
+  /** Sleeps on a durable timer until {@code time} in cluster time, or returns immediately if that time has passed. */
   default void sleepUntil(Instant time) {
     sleep(Duration.between(now(), time));
   }
 
   /**
-   * Waits until {@code condition} holds. It is evaluated again after every handled signal or update, so it should read what
-   * handlers change. It must not change anything.
+   * Waits until {@code condition} is true. The condition is re-evaluated after every handled signal or update, so it
+   * should depend on state that handlers modify. It must not modify anything itself.
    *
    * @throws WorkflowCancelledException if the run is cancelled
    */
   void await(BooleanSupplier condition);
 
-  /** Waits until {@code condition} holds, for at most {@code timeout}; returns whether it does. */
+  /** Waits up to {@code timeout} for {@code condition} to become true, and returns whether it did. */
   boolean await(BooleanSupplier condition, Duration timeout);
 
-  /** Waits until {@code condition} holds, but not beyond {@code deadline}; returns whether it does. */
+  /** Waits until {@code condition} is true or {@code deadline} passes, and returns whether the condition is true. */
   default boolean await(BooleanSupplier condition, Instant deadline) {
     return condition.getAsBoolean() || await(condition, Duration.between(now(), deadline));
   }
 
   /**
-   * Receives the next signal of a name, and waits for one if there is none. Signals are kept in the order in which they came. A
-   * value that cannot be read as {@code type} is skipped, with a warning in the log.
+   * Returns the value of the next signal with the given name, waiting for one if necessary. Signals are buffered in
+   * arrival order. A value that cannot be deserialized as {@code type} is skipped and a warning is logged.
    *
-   * @param type of the value; {@code Void.class} for none
+   * @param type the type of the signal's value, or {@code Void.class} if it has none
    * @throws WorkflowCancelledException if the run is cancelled
    */
   <T extends @Nullable Object> T receive(String signal, Class<? super T> type);
 
-  /** Receives the next signal of a name, and waits for at most {@code timeout}; empty if none came. */
+  /** Waits up to {@code timeout} for the next signal with the given name. Returns its value, or empty on timeout. */
   <T> Optional<T> receive(String signal, Class<T> type, Duration timeout);
 
-  /** Receives the next signal of a name if there is one; does not wait. */
+  /**
+   * Receives the next pending signal with the given name without waiting. Returns its value, or empty if none is
+   * pending.
+   */
   <T> Optional<T> poll(String signal, Class<T> type);
 
-  /** Receives a signal whose value has type arguments; see {@link #receive(String, Class)}. */
+  /** Waits for a signal whose value has a generic type; see {@link #receive(String, Class)}. */
   default <T extends @Nullable Object> T receive(String signal, TypeRef<T> type) {
     throw unsupported(type);
   }
 
-  /** Receives a signal whose value has type arguments; see {@link #receive(String, Class, Duration)}. */
+  /**
+   * Waits up to {@code timeout} for a signal whose value has a generic type; see {@link #receive(String, Class,
+   * Duration)}.
+   */
   default <T> Optional<T> receive(String signal, TypeRef<T> type, Duration timeout) {
     throw unsupported(type);
   }
 
-  /** Receives a signal whose value has type arguments, if there is one; see {@link #poll(String, Class)}. */
+  /** Receives a pending signal whose value has a generic type, without waiting; see {@link #poll(String, Class)}. */
   default <T> Optional<T> poll(String signal, TypeRef<T> type) {
     throw unsupported(type);
   }
 
   /**
-   * Registers a handler for the signals of a name, including those that already wait. It runs on this branch's thread, one call
-   * after the other, whenever the branch waits: for time, signals, a child, other branches or an effect. It may assign variables
-   * and read the clock, but not wait or call effects. Effects and branches that run meanwhile see variables as they were when
-   * they began.
+   * Registers a handler for signals with the given name, including those already pending. Handler calls run
+   * sequentially on this branch's thread, whenever the branch is waiting for a timer, a signal, a child, other branches
+   * or a side effect. A handler may assign variables and read the clock, but must not wait or call side effects. Side
+   * effects and branches in flight see variables as they were when they started.
    */
   <T extends @Nullable Object> void onSignal(String signal, Class<? super T> type, Consumer<T> handler);
 
-  /** Registers a handler for signals whose values have type arguments; see {@link #onSignal(String, Class, Consumer)}. */
+  /** Registers a handler for signals whose value has a generic type; see {@link #onSignal(String, Class, Consumer)}. */
   default <T extends @Nullable Object> void onSignal(String signal, TypeRef<T> type, Consumer<T> handler) {
     throw unsupported(type);
   }
 
   /**
-   * Registers a handler for the updates of a name. What it returns or throws is the client's answer. For the rest see {@link
-   * #onSignal(String, Class, Consumer)}.
+   * Registers a handler for updates with the given name. Its return value or exception is sent to the client. The
+   * threading rules of {@link #onSignal(String, Class, Consumer)} apply.
    *
-   * @param validator throws to refuse an update before it changes anything; the client gets the exception
+   * @param validator rejects an update by throwing before any state changes; the client receives the exception
    */
   <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
       String update,
@@ -163,14 +171,14 @@ public interface WorkflowContext {
       Consumer<A> validator,
       Function<A, R> handler);
 
-  /** Registers a handler for the updates of a name, without a validator. */
+  /** Registers a handler for updates with the given name, without a validator. */
   default <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
       String update, Class<? super A> argument, Class<? super R> result, Function<A, R> handler) {
     onUpdate(update, argument, result, any -> {}, handler);
   }
 
   /**
-   * Registers a handler for updates whose argument or answer has type arguments; see {@link #onUpdate(String, Class, Class,
+   * Registers a handler for updates with a generic argument or result type; see {@link #onUpdate(String, Class, Class,
    * Consumer, Function)}.
    */
   default <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
@@ -181,68 +189,74 @@ public interface WorkflowContext {
   // -------------------------------------------------------------------------------------------- parallel
 
   /**
-   * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If one fails, the others are
-   * cancelled and its exception is thrown; a checked one in a {@link BranchFailedException}.
+   * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If a task fails, the
+   * others are cancelled and its exception is thrown. A checked exception is wrapped in a
+   * {@link BranchFailedException}.
    *
-   * <p>Tasks use this context, and should return their results. A variable belongs to the branch that declared it: other branches
-   * cannot assign it, and see it as it was when they began. At most 10 000 tasks; for more see {@link #startChild}.
+   * <p>Tasks use this context and should pass results back as return values. A variable belongs to the branch that
+   * declared it: other branches cannot assign it, and see the value it had when they started. The limit is 10,000
+   * tasks; for more, use {@link #startChild}.
    */
   <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Runs tasks in parallel branches as {@link #all(List)} does, but only some at once: the next one begins when one has ended. For
-   * targets that take only so many requests.
+   * Runs tasks in parallel branches with limited concurrency, starting the next task when one finishes. Use this to
+   * avoid overloading an external service. In other respects it behaves like {@link #all(List)}.
    *
-   * @param atOnce how many, at least 1; may be another after a restart with other code
+   * @param atOnce the maximum number of concurrent tasks, at least 1; a new deployment may change it for open runs
    */
   default <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
     throw new UnsupportedOperationException("this context cannot run " + atOnce + " tasks at once");
   }
 
-  /** Runs a task with each of several inputs, {@code atOnce} at a time; see {@link #all(List, int)}. */
+  /** Runs a task once per input, in at most {@code atOnce} concurrent branches; see {@link #all(List, int)}. */
   default <A extends @Nullable Object, T extends @Nullable Object> List<T> all(
       Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
     return all(inputs.stream().<Callable<T>>map(input -> () -> task.run(input)).toList(), atOnce);
   }
 
-  /** Runs a task with each of several inputs, in parallel branches; returns the results in the order of the inputs. */
+  /** Runs a task once per input, in parallel branches, and returns the results in input order. */
   default <A extends @Nullable Object, T extends @Nullable Object> List<T> all(
       Collection<? extends A> inputs, BranchTask<A, T> task) {
     return all(inputs.stream().<Callable<T>>map(input -> () -> task.run(input)).toList());
   }
 
   /**
-   * Returns the result of the first task that succeeds, and cancels the others. If all fail, throws the first one's exception.
+   * Runs tasks in parallel, returns the first successful result and cancels the other tasks. If all tasks fail, throws
+   * the exception of the first one.
    */
   <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks);
 
-  /** Returns the result, or throws the exception, of the first task that ends, and cancels the others. */
+  /**
+   * Runs tasks in parallel and returns the result, or throws the exception, of the first to finish. The other tasks are
+   * cancelled.
+   */
   <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Starts another workflow, and does not wait for it. If this run ends first, the child is terminated.
+   * Starts a child workflow without waiting for it to finish. If this run ends first, the child is terminated.
    *
-   * @param type begins in its own version or, if some member lacks that, in the newest that all have
-   * @param id at most 256 bytes of UTF-8; should be derived from this run's id
-   * @throws RefusedException if there is no version that every member has, or if this run has started a child of this id with
-   *     another input
+   * @param type the child's type; if a member lacks this version, the newest version that all members have is used
+   * @param id the child's workflow ID, at most 256 bytes of UTF-8; derive it from this run's ID
+   * @throws RefusedException if no version is registered on every member, or if this run already started a child with
+   *     this ID and a different input
    */
   default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(WorkflowType<I, O> type, String id, I input) {
     return startChild(type, id, input, ParentClosePolicy.TERMINATE);
   }
 
   /**
-   * Starts another workflow, with a policy for the case that this run ends first; see {@link #startChild(WorkflowType, String,
-   * Object)}.
+   * Starts a child workflow with a policy that determines what happens to it if this run ends first; see
+   * {@link #startChild(WorkflowType, String, Object)}.
    */
   <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose);
 
   /**
-   * The same for a child that waits in a queue until there is room for it. One that is full or drains takes it all the same, as its
-   * parent was taken.
+   * Starts a child workflow that waits in a queue for a permit. A full or draining queue still accepts the child,
+   * because its parent was already accepted.
    *
-   * @throws RefusedException if there is no such queue, or some member has release 0.2.0 or an older one
+   * @throws RefusedException if the queue does not exist, or a member runs release 0.2.0 or older
    */
   default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
@@ -250,15 +264,16 @@ public interface WorkflowContext {
   }
 
   /**
-   * A child that this run has started, or taken over from the run that it continues; see {@link ContinueOptions#withChildren}.
+   * Returns a handle to a child workflow that this run started or inherited through continue-as-new; see
+   * {@link ContinueOptions#withChildren}.
    *
-   * @param resultType what it returns
+   * @param resultType the child's result type
    */
   default <O extends @Nullable Object> ChildWorkflow<O> child(String id, Class<O> resultType) {
     return child(id, TypeRef.of(resultType));
   }
 
-  /** The same, for a child whose result has type parameters. */
+  /** Returns a handle to an existing child workflow with a generic result type; see {@link #child(String, Class)}. */
   default <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
     throw new UnsupportedOperationException("this context does not know child " + id);
   }
@@ -266,31 +281,37 @@ public interface WorkflowContext {
   // ------------------------------------------------------------------------------------------ life of a run
 
   /**
-   * Runs steps that can be undone. If they throw, if the run is cancelled or times out, or if its journal is full, the
-   * compensations that were registered run in reverse order, durably, and the exception is rethrown. Exceptions of compensations
-   * are added to it, and do not stop the others. Cancellation does not interrupt compensations.
+   * Runs a saga: a sequence of steps that are compensated if it fails. If the steps throw, the run is cancelled or
+   * times out, or its journal is full, the registered compensations run durably in reverse order and the exception is
+   * rethrown. An exception thrown by a compensation is added to that exception and does not stop the remaining
+   * compensations. Cancellation does not interrupt compensations.
    */
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
   /**
-   * The number of journal positions that this branch has passed, the same on every replica. Long before the journal's limit a run
-   * should {@linkplain #continueAsNew continue as new}.
+   * Returns the number of journal positions that this branch has used, which is the same on every replica. A run should
+   * {@linkplain #continueAsNew continue as new} well before it reaches the journal limit.
    */
   long journalLength();
 
   /**
-   * Ends this run, and continues as a new one of the same id with an empty journal. Variables are not kept, signals that were not
-   * received are. Children that are open are treated as at every end of a run, by their {@link ParentClosePolicy}, unless they are
-   * handed on ({@link ContinueOptions#withChildren}). Never returns; write {@code return context.continueAsNew(…)}. Clients do not
-   * notice: they wait for the end of the last run. The new run has the newest version of the type that every voting member has and
-   * that takes the input.
+   * Ends this run and starts a new one with the same workflow ID and an empty journal. This method never returns; write
+   * {@code return context.continueAsNew(…)}.
    *
-   * @param input the new run's input, null for a workflow without input
+   * <p>Variables are discarded and pending signals are carried over. Open children are subject to their
+   * {@link ParentClosePolicy}, as at any end of a run, unless the new run inherits them
+   * ({@link ContinueOptions#withChildren}). Clients waiting for the result keep waiting until the last run ends. The
+   * new run uses the newest version of the type that is registered on every voting member and accepts the input.
+   *
+   * @param input the new run's input, or null if the workflow takes none
    */
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   <T> T continueAsNew(@Nullable Object input);
 
-  /** The same with options. The run fails if it hands on children while some member has release 0.2.0 or an older one. */
+  /**
+   * Ends this run and continues as a new one with the given options. The run fails if it passes on children while a
+   * member runs release 0.2.0 or older.
+   */
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   default <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     if (options.children()) {
@@ -300,47 +321,52 @@ public interface WorkflowContext {
   }
 
   /**
-   * Returns the version of a changed place in the code that this run has to use: {@code newest} if the run gets here for the
-   * first time, the recorded number if it was here before, and 0 if it passed this place before the change. The same for every
-   * call with this id.
+   * Returns which version of a code change this run must execute, so that workflow code can change while runs are open.
+   * The result is {@code newest} if the run reaches this point for the first time, the recorded version on replay, and
+   * 0 if the run passed this point before the change was introduced. Every call with the same change ID returns the
+   * same value.
    *
-   * @param newest the newest version of this place, from 1
+   * @param newest the newest version of this change, starting at 1
    */
   int version(String changeId, int newest);
 
-  /** Whether this run has the new code of a place that was changed once; see {@link #version}. */
+  /**
+   * Returns whether this run must execute the new code of a change that has only two versions; see {@link #version}.
+   */
   default boolean changed(String changeId) {
     return version(changeId, 1) > 0;
   }
 
   // ---------------------------------------------------------------------------------------- determinism
 
-  /** The time at which the active node got here, by the group's clock. Never goes backwards within a run. */
+  /** Returns the cluster time at which the run's owner reached this call. The value never decreases within a run. */
   Instant now();
 
-  /** A random UUID, the same on every replica. */
+  /** Returns a random UUID that is the same on every replica. */
   UUID randomUuid();
 
-  /** A random number generator with a recorded seed, so its numbers are the same on every replica. */
+  /** Returns a random number generator whose seed is recorded, so it produces the same sequence on every replica. */
   RandomGenerator random();
 
-  /** A logger that writes on the active node only, and not again when the run is rebuilt. */
+  /** Returns a logger that writes only on the run's owner and is silent during replay. */
   Logger logger();
 
   /**
-   * Computes a value once and records it, for computations that would not give the same result again. Cheaper than a side effect,
-   * since the thread does not wait for the checkpoint; {@code computation} must not touch the outside world.
+   * Computes a nondeterministic value once and records it for replay. This is cheaper than a side effect because the
+   * thread does not wait for the checkpoint to commit. {@code computation} must not interact with external systems.
    */
   <T extends @Nullable Object> T compute(String name, Class<? super T> type, Supplier<T> computation);
 
-  /** Computes a value once and records it, for a type with arguments; see {@link #compute(String, Class, Supplier)}. */
+  /**
+   * Computes a value of a generic type once and records it for replay; see {@link #compute(String, Class, Supplier)}.
+   */
   default <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation) {
     throw unsupported(type);
   }
 
   /**
-   * Waits until everything this run has assigned so far is committed. Threads of followers do not wait here: each of their
-   * assignments was committed before they passed it.
+   * Waits until all of this run's assignments to replicated variables so far are committed. Shadows do not wait here,
+   * because they only pass assignments that are already committed.
    */
   void commit();
 }

@@ -1,24 +1,26 @@
 package io.raftoral.workflow;
 
-/** A run ended with an exception that its code did not catch. */
+/**
+ * Thrown when a run ends without a result: it threw an uncaught exception, was cancelled or terminated, or timed out.
+ */
 public final class WorkflowFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
 
-  /** Class name of what was thrown. */
+  /** The class name of the original exception. */
   private final String failureType;
 
-  /** Message of what was thrown. */
+  /** The message of the original exception. */
   private final String failureMessage;
 
   /** How the run ended. */
   private final RunStatus status;
 
-  /** A failure of a workflow, with the class name and message of what it threw. */
+  /** Creates an exception for a failed run, with the class name and message of the original exception. */
   public WorkflowFailedException(String workflow, String failureType, String failureMessage) {
     this(workflow, RunStatus.FAILED, failureType, failureMessage);
   }
 
-  /** An end of a workflow without a result, with its status and what it threw. */
+  /** Creates an exception for a run that ended without a result, with its final status and failure details. */
   public WorkflowFailedException(String workflow, RunStatus status, String failureType, String failureMessage) {
     super(workflow + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.status = status;
@@ -26,29 +28,29 @@ public final class WorkflowFailedException extends RaftoralException {
     this.failureMessage = failureMessage;
   }
 
-  /** How the run ended: failed, cancelled, terminated or timed out. */
+  /** Returns the run's final status: failed, cancelled, terminated or timed out. */
   public RunStatus status() {
     return status;
   }
 
-  /** The name of the exception's class, as the workflow threw it. */
+  /** Returns the class name of the exception that the workflow threw. */
   public String failureType() {
     return failureType;
   }
 
-  /** The exception's message, empty if it had none. */
+  /** Returns the message of the original exception, or an empty string if it had none. */
   public String failureMessage() {
     return failureMessage;
   }
 
-  /** Whether an exception of exactly this class was thrown. */
+  /** Returns whether the original exception was of exactly the given class. */
   public boolean is(Class<? extends Throwable> type) {
     return failureType.equals(type.getName());
   }
 
   /**
-   * Whether an exception of this class or a subclass was thrown. For runs from before all nodes had release 0.2.0, only the
-   * class itself is known.
+   * Returns whether the original exception was of the given class or a subclass. For runs that predate the upgrade of
+   * all nodes to release 0.2.0, only the exact class matches.
    */
   public boolean isA(Class<? extends Throwable> type) {
     return is(type) || getCause() instanceof RecordedException recorded && recorded.isA(type);

@@ -3,96 +3,105 @@ package io.raftoral.workflow;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A run that was started, here or elsewhere. Safe for use by several threads. */
+/** A client-side handle to a workflow run, which this or any other client may have started. Handles are thread-safe. */
 public interface WorkflowHandle<O extends @Nullable Object> {
 
-  /** The id under which it was started. */
+  /** Returns the workflow ID. */
   String id();
 
   /**
-   * Waits for the end of the run, as long as the client's default timeout.
+   * Waits for the run to end, up to the client's default timeout, and returns its result.
    *
    * @throws WorkflowFailedException if the run failed
-   * @throws StillRunningException if it did not end in time; it goes on
-   * @throws RequestOutcomeUnknownException if no node could be asked
+   * @throws StillRunningException if the run did not end in time; it keeps running
+   * @throws RequestOutcomeUnknownException if no node could be reached
    */
   O result();
 
-  /** Waits for the end of the run, for at most {@code timeout}. */
+  /** Waits up to {@code timeout} for the run to end and returns its result. */
   O result(Duration timeout);
 
   /**
-   * Waits for the end of the run, however long that takes.
+   * Waits without a time limit for the run to end and returns its result.
    *
    * @throws WorkflowFailedException if the run failed
-   * @throws StillRunningException if no node can run it, and says why
-   * @throws RequestOutcomeUnknownException if no node answered for five minutes, or the thread was interrupted
+   * @throws StillRunningException if the run is blocked on every node; the exception gives the reason
+   * @throws RequestOutcomeUnknownException if no node responded for five minutes, or the thread was interrupted
    */
   default O awaitResult() {
     return LongWaits.untilEnd(this::result);
   }
 
   /**
-   * Signals the run; see {@link RaftoralClient#signal}. The signal is delivered once, even if the client has to send it several
-   * times. Callers that may repeat the call itself should give a request id.
+   * Sends a signal to the run; see {@link RaftoralClient#signal}. The signal is delivered once, even if the client
+   * retries internally. If your code may repeat the call, use the overload with a request ID.
    *
-   * @param value is sent as JSON; null for none
+   * @param value the signal's value, sent as JSON, or null for none
    */
   void signal(String signal, @Nullable Object value);
 
-  /** Signals the run; the signal is delivered once, however often it is sent with this request id. */
+  /** Sends a signal to the run idempotently: calls with the same request ID deliver it only once. */
   void signal(String signal, String requestId, @Nullable Object value);
 
-  /** Updates the run, and returns its answer; see {@link RaftoralClient#update}. */
+  /** Sends an update to the run and returns the handler's result; see {@link RaftoralClient#update}. */
   <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value);
 
-  /** Updates the run, and returns its answer; a repeated call with the same request id gets the same answer. */
+  /**
+   * Sends an update to the run idempotently and returns the handler's result. Calls with the same request ID return the
+   * same result.
+   */
   <R extends @Nullable Object> R update(
       String update, String requestId, Class<R> resultClass, @Nullable Object value);
 
-  /** Queries the run, or one of its variables; see {@link RaftoralClient#query}. */
+  /**
+   * Returns the result of a query, or the value of the replicated variable with that name; see
+   * {@link RaftoralClient#query}.
+   */
   <R extends @Nullable Object> R query(String query, Class<R> resultClass);
 
-  /** Queries the run with an argument; see {@link RaftoralClient#query}. */
+  /** Returns the result of a query that takes an argument; see {@link RaftoralClient#query}. */
   <R extends @Nullable Object> R query(String query, Class<R> resultClass, @Nullable Object argument);
 
-  /** Updates the run, for an answer with type arguments; see {@link #update(String, Class, Object)}. */
+  /** Sends an update with a generic result type; see {@link #update(String, Class, Object)}. */
   default <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value) {
     throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
   }
 
-  /** Updates the run with a request id, for an answer with type arguments; see {@link #update(String, String, Class, Object)}. */
+  /** Sends an idempotent update with a generic result type; see {@link #update(String, String, Class, Object)}. */
   default <R extends @Nullable Object> R update(
       String update, String requestId, TypeRef<R> result, @Nullable Object value) {
     throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
   }
 
-  /** Queries the run, for an answer with type arguments; see {@link #query(String, Class, Object)}. */
+  /** Returns the result of a query with a generic result type; see {@link #query(String, Class, Object)}. */
   default <R extends @Nullable Object> R query(String query, TypeRef<R> result, @Nullable Object argument) {
     throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
   }
 
-  /** Cancels the run: its code gets an exception where it waits, and may compensate. */
+  /**
+   * Requests cancellation of the run. The workflow code receives a {@link WorkflowCancelledException} where it is
+   * waiting, and can compensate.
+   */
   void cancel(String reason);
 
-  /** Ends the run at once, without its code. */
+  /** Terminates the run immediately, without executing any more workflow code. */
   void terminate(String reason);
 
   /**
-   * Cancels the run; once, however often it is sent with this request id: a run that has followed the cancelled one under its id is
-   * left alone.
+   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does not cancel a later
+   * run with the same workflow ID.
    *
-   * @param requestId of 1 to 256 bytes
+   * @param requestId the deduplication ID, 1 to 256 bytes
    */
   default void cancel(String reason, String requestId) {
     throw new UnsupportedOperationException("this handle cannot repeat the cancellation " + requestId + ": " + reason);
   }
 
-  /** Ends the run at once; once, however often it is sent with this request id, as {@link #cancel(String, String)} does. */
+  /** Terminates the run immediately, deduplicating by request ID in the same way as {@link #cancel(String, String)}. */
   default void terminate(String reason, String requestId) {
     throw new UnsupportedOperationException("this handle cannot repeat the termination " + requestId + ": " + reason);
   }
 
-  /** Describes the run. */
+  /** Returns the run's current status and details. */
   RunDescription describe();
 }

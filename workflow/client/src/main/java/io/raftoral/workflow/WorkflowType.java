@@ -10,19 +10,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow that a node can run.
+ * The definition of a workflow that can be registered on a node.
  *
- * @param name unique together with the version; at most 128 characters
- * @param version positive; raise it when the order or the names of durable operations change
- * @param inputClass what {@link RaftoralClient#start} takes; must survive a round trip through JSON
- * @param resultClass what the run returns; must survive a round trip through JSON
- * @param standby what followers do with its runs
- * @param queries by their names
- * @param inputType the input's type with its type arguments
- * @param resultType the result's type with its type arguments
- * @param runsOn which nodes have to be able to run it: {@link #EVERY_NODE}, {@link #SOME_NODES}, or those with a {@linkplain
- *     NodeBuilder#label label}
- * @param searchable what its runs are found by besides their ids; see {@link #withSearchable}
+ * @param name the type name, at most 128 characters; the combination of name and version must be unique
+ * @param version a positive number; increase it when the order or the names of durable operations change
+ * @param inputClass the class of the input to {@link RaftoralClient#start}; must survive a JSON round trip
+ * @param resultClass the class of the run's result; must survive a JSON round trip
+ * @param standby whether nodes other than the owner execute shadows of this type's runs
+ * @param queries the query handlers, by name
+ * @param inputType the input type, including type arguments
+ * @param resultType the result type, including type arguments
+ * @param runsOn the nodes that must be able to run this type: {@link #EVERY_NODE}, {@link #SOME_NODES} or a node
+ *     {@linkplain NodeBuilder#label label}
+ * @param searchable the search attributes of this type's runs; see {@link #withSearchable}
  */
 public record WorkflowType<I, O extends @Nullable Object>(
     String name,
@@ -36,16 +36,22 @@ public record WorkflowType<I, O extends @Nullable Object>(
     Type resultType,
     String runsOn,
     List<String> searchable) {
-  /** Runs begin only when every member has the type, so that each can take over. */
+  /**
+   * The {@code runsOn} value that starts runs only if the type is registered on every member, so that any member can
+   * take over.
+   */
   public static final String EVERY_NODE = "";
 
-  /** Runs go to the nodes that have the type; others may lack it. */
+  /**
+   * The {@code runsOn} value that assigns runs to the nodes on which the type is registered. Other nodes do not need
+   * the type.
+   */
   public static final String SOME_NODES = "*";
 
-  /** The most names that can be {@linkplain #withSearchable searchable}. */
+  /** The maximum number of {@linkplain #withSearchable search attributes}. */
   public static final int MAX_SEARCHABLE = 16;
 
-  /** Checks names, {@code version} and {@code runsOn}, and copies the collections. */
+  /** Validates the names, {@code version} and {@code runsOn}, and copies the collections. */
   public WorkflowType {
     Names.check("workflow type", name);
     if (version < 1) {
@@ -63,7 +69,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
     }
   }
 
-  /** A type that every node has to have, and whose runs are found by their ids alone. */
+  /** Creates a type that must be registered on every node and has no search attributes. */
   public WorkflowType(
       String name,
       int version,
@@ -77,7 +83,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
     this(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, EVERY_NODE, List.of());
   }
 
-  /** A type whose input and result are classes without arguments. */
+  /** Creates a type whose input and result types are not generic. */
   public WorkflowType(
       String name,
       int version,
@@ -89,31 +95,31 @@ public record WorkflowType<I, O extends @Nullable Object>(
     this(name, version, inputClass, resultClass, code, standby, queries, inputClass, resultClass);
   }
 
-  /** A type without queries of its own that stands by hot. */
+  /** Creates a type with hot standby and no query handlers. */
   public WorkflowType(
       String name, int version, Class<I> inputClass, Class<O> resultClass, WorkflowCode<I, O> code) {
     this(name, version, inputClass, resultClass, code, Standby.HOT, new TreeMap<>());
   }
 
-  /** Describes a workflow type that stands by hot. */
+  /** Defines a workflow type with {@linkplain Standby#HOT hot standby}. */
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
       String name, int version, Class<I> inputClass, Class<O> resultClass, WorkflowCode<I, O> code) {
     return new WorkflowType<>(name, version, inputClass, resultClass, code);
   }
 
-  /** Describes a workflow type whose result has type arguments, such as a list of items. */
+  /** Defines a workflow type with a generic result type, such as {@code List<Item>}. */
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
       String name, int version, Class<I> inputClass, TypeRef<O> result, WorkflowCode<I, O> code) {
     return of(name, version, TypeRef.of(inputClass), result, code);
   }
 
-  /** Describes a workflow type whose input has type arguments, such as a list of items. */
+  /** Defines a workflow type with a generic input type, such as {@code List<Item>}. */
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
       String name, int version, TypeRef<I> input, Class<O> resultClass, WorkflowCode<I, O> code) {
     return of(name, version, input, TypeRef.of(resultClass), code);
   }
 
-  /** Describes a workflow type whose input and result have type arguments. */
+  /** Defines a workflow type with generic input and result types. */
   @SuppressWarnings("unchecked") // the class of a type with arguments
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
       String name, int version, TypeRef<I> input, TypeRef<O> result, WorkflowCode<I, O> code) {
@@ -130,37 +136,38 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * Makes a type of a class with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, as {@link
-   * NodeBuilder#register(Class, Object...)} does.
+   * Creates a workflow type from a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, as
+   * {@link NodeBuilder#register(Class, Object...)} does.
    *
-   * @param dependencies the arguments of its constructor
-   * @throws ConfigurationException if it cannot be a workflow; the message lists all that has to be changed
+   * @param dependencies the arguments of the class's constructor
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
    */
   public static WorkflowType<?, ?> of(Class<?> workflow, Object... dependencies) {
     return Providers.annotated().type(workflow, true, LintPolicy.DEFAULT, dependencies);
   }
 
-  /** A type with another {@code standby}. */
+  /** Returns a copy with the given standby mode. */
   public WorkflowType<I, O> withStandby(Standby changed) {
     return new WorkflowType<>(name, version, inputClass, resultClass, code, changed, queries, inputType, resultType, runsOn, searchable);
   }
 
   /**
-   * A type that runs on the nodes with this label, or with {@link #SOME_NODES} on all that have it. Other members may lack it, and keep
-   * the journals of its runs all the same. Needs {@link Owners#EVERY_NODE}; without that, runs begin only when every member is
-   * suitable.
+   * Returns a copy that runs only on nodes with the given label or, for {@link #SOME_NODES}, on any node where it is
+   * registered. Other members do not need the type, but still store the journals of its runs. This requires
+   * {@link Owners#EVERY_NODE}; otherwise runs start only if every member is eligible.
    */
   public WorkflowType<I, O> withRunsOn(String label) {
     return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, label, searchable);
   }
 
   /**
-   * A type whose runs are found and listed by these values too, such as a customer or an amount. Each name is that of a replicated
-   * variable; while a run has assigned none, of a {@linkplain StartOptions#withHeader header}; and else of a field of the input.
-   * Texts, numbers and truth values count, with their first 200 characters. Nothing is recorded for it: it may change at any time, and
-   * is about older runs too.
+   * Returns a copy with search attributes by which runs can be found and listed, such as a customer or an amount. Each
+   * name refers to a replicated variable. If the run has not assigned that variable, it refers to a
+   * {@linkplain StartOptions#withHeader header} or, failing that, to a field of the input. Strings, numbers and
+   * booleans are supported, and their first 200 characters are used. The setting is not recorded, so it can change at
+   * any time and also applies to existing runs.
    *
-   * @throws ConfigurationException beyond {@value #MAX_SEARCHABLE} names
+   * @throws ConfigurationException if there are more than {@value #MAX_SEARCHABLE} names
    */
   public WorkflowType<I, O> withSearchable(String... names) {
     return new WorkflowType<>(
@@ -168,21 +175,21 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * A type with one more query, answered from the run's committed variables. A variable's value needs no query: clients can ask
-   * for it by its name.
+   * Returns a copy with an additional query handler, which reads the run's committed variables. Reading a single
+   * variable needs no handler, because clients can query it by name.
    */
   public <R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, Class<R> result, QueryCode<Void, R> answer) {
     return withQuery(query, Void.class, result, answer);
   }
 
-  /** A type with one more query, which takes an argument. */
+  /** Returns a copy with an additional query handler that takes an argument. */
   public <A extends @Nullable Object, R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, Class<A> argument, Class<R> result, QueryCode<A, R> answer) {
     return with(new WorkflowQuery<>(query, argument, result, answer));
   }
 
-  /** A type with one more query, whose argument or answer has type arguments. */
+  /** Returns a copy with an additional query handler that has a generic argument or result type. */
   @SuppressWarnings("unchecked") // the class of a type with arguments
   public <A extends @Nullable Object, R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, TypeRef<A> argument, TypeRef<R> result, QueryCode<A, R> answer) {

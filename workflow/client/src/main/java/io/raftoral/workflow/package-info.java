@@ -1,13 +1,13 @@
 /**
- * What a service that embeds Raftoral sees: workflow types and their context, the node, the client, and every error
- * they report. Start at {@link io.raftoral.workflow.Raftoral#node}.
+ * The public API for services that embed Raftoral: workflow types, the workflow context, the node, the client and their
+ * exceptions. Start with {@link io.raftoral.workflow.Raftoral#node}.
  *
- * <p>This package depends on no other but {@code lint} (settings) and {@code base}: what starts nodes, connects clients and
- * weaves classes is found as a service.
+ * <p>This package depends only on {@code lint} (for settings) and {@code base}. The implementations that start nodes,
+ * connect clients and weave classes are loaded as service providers.
  *
- * <p>Of the other packages, {@code annotation} marks workflow classes, {@code lint} has the policy for what is not
- * deterministic, {@code metrics} is for Micrometer, and {@code weave} has a program that weaves at build time. Nothing
- * else is meant to be used directly.
+ * <p>Among the other packages, {@code annotation} contains the workflow annotations, {@code lint} the determinism
+ * policy, {@code metrics} the Micrometer integration and {@code weave} the build-time weaver. The rest are not intended
+ * for direct use.
  */
 @NullMarked
 package io.raftoral.workflow;

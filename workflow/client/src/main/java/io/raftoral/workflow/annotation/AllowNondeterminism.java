@@ -6,17 +6,22 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Tells the determinism lint that what it finds in this class or method is meant to be there, and why that is right. */
+/**
+ * Suppresses findings of the determinism lint in the annotated class, method or constructor, and documents why that is
+ * safe.
+ */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD, ElementType.CONSTRUCTOR})
 public @interface AllowNondeterminism {
-  /** Why every replica computes the same nevertheless. Must not be blank: the lint reports a suppression without one. */
+  /**
+   * Explains why every replica still computes the same result. The lint reports a suppression whose reason is blank.
+   */
   String reason();
 
-  /** The rules that are allowed here, by the ids that the lint prints in brackets; all of them if empty. */
+  /** The IDs of the rules to suppress, which the lint prints in brackets. If empty, all rules are suppressed. */
   String[] rules() default {};
 
-  /** Whether the same goes for what the method calls, wherever that is. */
+  /** Whether to suppress findings in the code that the method calls as well, wherever that code is declared. */
   boolean callees() default false;
 }

@@ -7,34 +7,39 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A class whose objects are runs of a workflow. Every replica makes its own object, by the class's constructor, and calls
- * its <em>entry method</em>: the one public method that is neither static nor annotated (or, in a class without a public
- * one, the only method that is not private). Its parameters are the input, its return value is the result; both have to
- * survive a round trip through JSON.
+ * Marks a class as a workflow. For each run, every replica creates its own instance through the constructor and calls
+ * its <em>entry method</em>. The entry method is the single public method that is neither static nor annotated or, if
+ * the class has no public one, the only non-private method. Its parameters are the run's input and its return value is
+ * the result. Both must survive a JSON round trip.
  *
- * <p>The code is plain, single-threaded Java and has to be deterministic: time, chance and sleep come from {@link
- * io.raftoral.workflow.Workflow}, the outside world from {@link SideEffect} methods, what has to be remembered is kept in
- * {@link Replicated} fields. The lint says where it is not.
+ * <p>Workflow code is plain, single-threaded Java and must be deterministic. Use {@link io.raftoral.workflow.Workflow}
+ * for time, randomness and sleeping, {@link SideEffect} methods to call external systems, and {@link Replicated} fields
+ * for durable state. The determinism lint reports violations.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface DistributedWorkflow {
-  /** The name under which runs are started and listed. Default: the class's simple name. */
+  /** The workflow type name, used to start and list runs. Defaults to the simple name of the class. */
   String name() default "";
 
-  /** Positive; raise it when the order or the names of durable operations change. */
+  /**
+   * The workflow version, which must be positive. Increase it when the order or the names of durable operations change.
+   */
   int version() default 1;
 
   /**
-   * Which nodes have to be able to run it. Default: all members. {@code "*"} stands for those that have it, any other text for those
-   * with this {@linkplain io.raftoral.workflow.NodeBuilder#label label}; see {@link io.raftoral.workflow.WorkflowType#withRunsOn}.
+   * Selects the nodes that must be able to run this workflow. The default is all members. {@code "*"} selects the nodes
+   * on which it is registered, and any other string selects the nodes with that
+   * {@linkplain io.raftoral.workflow.NodeBuilder#label label}. See
+   * {@link io.raftoral.workflow.WorkflowType#withRunsOn}.
    */
   String runsOn() default "";
 
   /**
-   * What runs are found and listed by besides their ids, such as a customer or an amount: names of {@link Replicated} fields, of
-   * headers, or of fields of the input; see {@link io.raftoral.workflow.WorkflowType#withSearchable}.
+   * The search attributes by which runs can be found and listed, such as a customer or an amount. Each is the name of a
+   * {@link Replicated} field, a header or a field of the input. See
+   * {@link io.raftoral.workflow.WorkflowType#withSearchable}.
    */
   String[] searchable() default {};
 }

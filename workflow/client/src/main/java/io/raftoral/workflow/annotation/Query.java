@@ -7,17 +7,18 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method that answers clients, and changes nothing: {@code run.query(Checkout::status)}.
+ * Marks a read-only method that clients can call to inspect a run, as in {@code run.query(Checkout::status)}.
  *
- * <p>Any node answers, also of runs that sleep or have ended. For that it makes a new object, by the class's constructor,
- * whose replicated fields hold what is committed; that is at least as new as everything that was acknowledged before. So a
- * query sees {@link Replicated} fields, {@link io.raftoral.workflow.ReplicatedList} and {@link
- * io.raftoral.workflow.ReplicatedMap}; in all other fields it finds what the constructor has put there.
+ * <p>Any node can serve a query, even for a suspended or finished run. The node creates a new instance through the
+ * constructor and loads committed state into its replicated fields. That state includes everything acknowledged before
+ * the query. A query therefore sees the current values of {@link Replicated} fields,
+ * {@link io.raftoral.workflow.ReplicatedList} and {@link io.raftoral.workflow.ReplicatedMap}; all other fields hold
+ * what the constructor assigned.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface Query {
-  /** The query's name for clients. Default: the method's name. */
+  /** The query name that clients use. Defaults to the method name. */
   String name() default "";
 }

@@ -7,18 +7,19 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A field of a workflow whose every assignment is a checkpoint: {@code =}, {@code ++}, {@code +=}, from the class itself,
- * its lambdas and its nested classes. What the constructor and the initializers assign is the field's initial value and no
- * checkpoint.
+ * Marks a workflow field as durable state: every assignment to it is recorded as a checkpoint. This covers {@code =},
+ * {@code ++} and {@code +=} in the class itself, its lambdas and its nested classes. Assignments in constructors and
+ * initializers set the initial value and are not checkpoints.
  *
- * <p>Only assignments are seen, so the value must not be changed in place: use values (numbers, strings, enums, records,
- * {@code java.time}), or {@link io.raftoral.workflow.ReplicatedList} and {@link io.raftoral.workflow.ReplicatedMap}, whose
- * changes are checkpoints of their own. A field that is static, final, or of a mutable container type is refused.
+ * <p>Only assignments are detected, so do not mutate the value in place. Use immutable values (numbers, strings, enums,
+ * records, {@code java.time} types), or {@link io.raftoral.workflow.ReplicatedList} and
+ * {@link io.raftoral.workflow.ReplicatedMap}, which checkpoint their own modifications. A field that is static, final
+ * or of a mutable container type is rejected.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.FIELD)
 public @interface Replicated {
-  /** The variable's name in the journal and in {@code describe}. Default: the field's name. */
+  /** The variable name in the journal and in {@code describe}. Defaults to the field name. */
   String name() default "";
 }

@@ -5,25 +5,26 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** When a failed side effect is tried again; attempts and the time between them survive failover. */
+/** Configures the retry policy of a side effect. The attempt count and backoff timers survive failover. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({})
 public @interface Retry {
-  /** The number of attempts, the first one included; at least 1. */
+  /** The maximum number of attempts, including the first. Must be at least 1. */
   int attempts();
 
-  /** How long to wait after the first failure, such as {@code 1s}; doubles with each further one. */
+  /** The delay after the first failure, such as {@code 1s}. It doubles after each further failure. */
   String backoff() default "1s";
 
-  /** The longest wait. Default: a minute, or {@link #backoff} if that is longer. */
+  /** The maximum delay between attempts. Defaults to one minute, or to {@link #backoff} if that is longer. */
   String maxBackoff() default "";
 
-  /** Exceptions after which there is no further attempt. */
+  /** The exception types that are never retried. */
   Class<? extends Throwable>[] notOn() default {};
 
   /**
-   * Exceptions that prove that the effect did not happen. Only after one of these is an at-most-once effect tried again.
+   * The exception types that prove the side effect was not performed. An at-most-once side effect is retried only after
+   * one of these.
    */
   Class<? extends Throwable>[] notExecutedOn() default {};
 }

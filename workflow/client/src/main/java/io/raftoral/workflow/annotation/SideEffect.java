@@ -9,41 +9,47 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method that touches the outside world. The active node runs it and records its outcome, a value or an exception; a
- * passive one takes the outcome from the journal. Whatever the method throws is thrown to the workflow by its type, on
- * every replica alike: the exception is made anew from its message and its fields, which have to be values that JSON keeps.
- * One that has others arrives without them if a constructor takes a message or nothing, and otherwise as {@link
- * io.raftoral.workflow.SideEffectFailedException}; the lint finds where such a one is caught.
+ * Marks a workflow method that interacts with an external system. The run's owner executes the method and records its
+ * return value or exception. Other replicas read that outcome from the journal.
  *
- * <p>Inside the method, {@link io.raftoral.workflow.Workflow#idempotencyKey()} and its neighbours say what to tell the
- * world; durable operations are refused there. A side effect that is called by another one is a part of it. Outside a run,
- * as in a unit test of the class, the method is an ordinary one.
+ * <p>An exception thrown by the method reaches the workflow with its original type on every replica. It is
+ * reconstructed from its message and fields, which must survive a JSON round trip. If they do not, the exception is
+ * reconstructed without its fields, provided that it has a message-only or no-argument constructor. Otherwise the
+ * workflow receives a {@link io.raftoral.workflow.SideEffectFailedException}. The lint reports code that catches such
+ * an exception type.
+ *
+ * <p>Inside the method, {@link io.raftoral.workflow.Workflow#idempotencyKey()} and related methods provide the keys to
+ * pass to the external system. Durable operations are not allowed there. A side effect called from another side effect
+ * executes as part of its caller. Outside a run, for example in a unit test, the method behaves as an ordinary method.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface SideEffect {
-  /** The effect's name in the journal, and for the outside world. Default: the method's name. */
+  /** The name of the side effect, as seen in the journal and by external systems. Defaults to the method name. */
   String name() default "";
 
-  /** How often it may run when nodes fail. */
+  /** The delivery guarantee, which determines whether the side effect may be executed again after a node failure. */
   Delivery delivery() default Delivery.AT_LEAST_ONCE;
 
-  /** When to try again after a failure. Default: a single attempt. */
+  /** The retry policy. Defaults to a single attempt. */
   Retry retry() default @Retry(attempts = 1, backoff = "0s");
 
-  /** How long an attempt may take: {@code 10s}, {@code 500ms}, {@code 2m}, {@code 1h}, or ISO 8601. Empty for no limit. */
+  /**
+   * The timeout of each attempt, such as {@code 10s}, {@code 500ms}, {@code 2m}, {@code 1h} or an ISO 8601 duration.
+   * Empty means no timeout.
+   */
   String timeout() default "";
 
   /**
-   * How long all attempts may take together, the waits between them included. Empty for no limit. Takes two more positions of the
-   * journal: to add it, give the workflow a new version.
+   * The timeout for all attempts together, including backoff. Empty means no timeout. It uses two additional journal
+   * positions, so adding it requires a new workflow version.
    */
   String totalTimeout() default "";
 
   /**
-   * Interrupts an attempt that reports no {@linkplain io.raftoral.workflow.Workflow#progress() progress} for so long. Empty for
-   * no limit.
+   * The time after which an attempt that reports no {@linkplain io.raftoral.workflow.Workflow#progress() progress} is
+   * interrupted. Empty means no timeout.
    */
   String heartbeatTimeout() default "";
 
@@ -55,44 +61,51 @@ public @interface SideEffect {
   boolean platformThread() default false;
 
   /**
-   * The name of a queue whose limits hold for the effect, in the whole cluster; see {@link io.raftoral.workflow.Effect#withLimit(String)}.
-   * Empty for none.
+   * The name of a queue whose cluster-wide concurrency and rate limits apply to this side effect. Empty means no queue.
+   * See {@link io.raftoral.workflow.Effect#withLimit(String)}.
    */
   String limit() default "";
 
   /**
-   * The name of a method of the same class that says whose call this is in the queue of {@link #limit}, such as an account's number;
-   * see {@link QueueEntry#key}. It takes the effect's parameters or none, and returns a {@code String}, which is empty for nobody's. Empty
-   * for no key.
+   * The name of a method in the same class that returns this call's concurrency key in the {@link #limit} queue. Empty
+   * means no key. The method takes either the side effect's parameters or none, and returns a {@code String} such as an
+   * account number, or an empty string for no key. See {@link QueueEntry#key}.
    *
-   * <p>The method is workflow code: every replica calls it before the effect, also when the outcome is in the journal. If it throws, so
-   * does the call of the effect, which does not run. A key that is null or longer than {@value QueueEntry#MAX_KEY_BYTES} bytes is a {@link
-   * io.raftoral.workflow.ConfigurationException} there.
+   * <p>The key method is workflow code: every replica calls it before the side effect, even if the outcome is already
+   * in the journal. If it throws, the side effect is not executed and its call throws the exception. A key that is null
+   * or longer than {@value QueueEntry#MAX_KEY_BYTES} bytes makes the call throw a
+   * {@link io.raftoral.workflow.ConfigurationException}.
    */
   String limitKey() default "";
 
-  /** The effect's priority in the queue of {@link #limit}: {@value QueueEntry#FIRST} goes first, {@value QueueEntry#LAST} last. */
+  /**
+   * The priority in the {@link #limit} queue, from {@value QueueEntry#FIRST} (served first) to {@value QueueEntry#LAST}
+   * (served last).
+   */
   int limitPriority() default QueueEntry.DEFAULT_PRIORITY;
 
   /**
-   * The name of a method of the same class that finds out what became of an effect with {@link Delivery#AT_MOST_ONCE} whose
-   * outcome was lost, because its node died or it took too long. It takes the effect's parameters or none, and returns a {@link
-   * io.raftoral.workflow.Verified} of what the effect returns. {@link io.raftoral.workflow.Workflow#idempotencyKey()} is the
-   * lost attempt's there. Without it the workflow gets an {@link io.raftoral.workflow.OutcomeUnknownException}.
+   * The name of a method in the same class that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect
+   * after a node failure or timeout. The method takes either the side effect's parameters or none, and returns a
+   * {@link io.raftoral.workflow.Verified} of the side effect's return type. Inside it,
+   * {@link io.raftoral.workflow.Workflow#idempotencyKey()} returns the key of the attempt whose outcome was lost.
+   * Without a verifier, the workflow receives an {@link io.raftoral.workflow.OutcomeUnknownException}.
    */
   String verify() default "";
 
   /**
-   * Whether the journal keeps with what the method was called, so that people who look at the run find out what was sent: up to 4 KiB,
-   * for as long as the run is kept. Leave it out where parameters hold what they are not to read.
+   * Whether to record the method's arguments in the journal, so that operators can see what was sent. Up to 4 KiB are
+   * stored, for as long as the run is retained. Do not enable this if the arguments contain data that operators must
+   * not read.
    *
    * @see io.raftoral.workflow.Effect#withRecordedInput
    */
   boolean recordInput() default false;
 
   /**
-   * The name of a method of the same class that a replica calls, with the outcome if it takes a parameter, when it takes
-   * the outcome from the journal instead of running the effect. For local bookkeeping such as warming a cache.
+   * The name of a method in the same class that a replica calls when it reads the outcome from the journal instead of
+   * executing the side effect. If the method has a parameter, it receives the outcome. Use it for local bookkeeping,
+   * such as warming a cache.
    */
   String noOp() default "";
 }

@@ -7,17 +7,19 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method that is called with the signals of its name: {@code run.signal(Approval::decide, decision)}. It returns
- * nothing. It runs on the workflow's own thread, one call after the other, whenever the workflow waits: for time, signals,
- * a child, its branches or a side effect. So it may assign fields, and the workflow's code needs no lock; but it may not
- * wait, nor call side effects. Branches and side effects see replicated fields as they were when they began.
+ * Marks a void method as a signal handler, which clients invoke as in {@code run.signal(Approval::decide, decision)}.
  *
- * <p>A signal that was acknowledged is not lost, and is delivered once.
+ * <p>Handlers run sequentially on the workflow's own thread, whenever the workflow is waiting for a timer, a signal, a
+ * child, its branches or a side effect. A handler may therefore assign fields without locking, but it must not wait or
+ * call side effects. Branches and side effects see replicated fields as they were when the branch or side effect
+ * started.
+ *
+ * <p>An acknowledged signal is never lost and is delivered once.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface Signal {
-  /** The signal's name for clients and in the journal. Default: the method's name. */
+  /** The signal name used by clients and in the journal. Defaults to the method name. */
   String name() default "";
 }

@@ -7,19 +7,20 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A method that changes a run and answers the client, which waits for what it returns or throws: {@code int left =
- * run.update(Cart::add, item)}. It runs like a method with {@link Signal}.
+ * Marks a method as an update handler, which changes a run's state and returns a result to the client. The client waits
+ * for the return value or exception, as in {@code int left = run.update(Cart::add, item)}. The threading rules of
+ * {@link Signal} handlers apply.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 public @interface Update {
-  /** The update's name for clients and in the journal. Default: the method's name. */
+  /** The update name used by clients and in the journal. Defaults to the method name. */
   String name() default "";
 
   /**
-   * The name of a method of the same class, with the same parameters, that is called first and refuses the update by
-   * throwing: then nothing has changed.
+   * The name of a validator method in the same class, with the same parameters, that is called before the handler. It
+   * rejects the update by throwing, which leaves the run unchanged.
    */
   String validator() default "";
 }

@@ -1,6 +1,6 @@
 /**
- * What marks a workflow class: {@link io.raftoral.workflow.annotation.DistributedWorkflow} and what it may contain. Depends
- * on nothing but {@link io.raftoral.workflow.Delivery}; the guide is {@code docs/annotations.md}.
+ * Annotations for defining workflows: {@link io.raftoral.workflow.annotation.DistributedWorkflow} for the class, and
+ * others for its fields and methods. See {@code docs/annotations.md} for a guide.
  */
 @NullMarked
 package io.raftoral.workflow.annotation;
