@@ -7,6 +7,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.TlsSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -95,10 +96,28 @@ final class PropertyMapping {
     if (runMemory != null) {
       builder.maxRunMemoryBytes(runMemory.toBytes());
     }
+    DataSize indexMemory = properties.limits().indexMemory();
+    if (indexMemory != null) {
+      builder.maxIndexBytes(indexMemory.toBytes());
+    }
     if (properties.retention() != null) {
       builder.retention(properties.retention());
     }
+    properties.retentionRules().forEach(rule -> addRetentionRule(builder, rule));
     return builder;
+  }
+
+  private static void addRetentionRule(NodeBuilder builder, RaftoralProperties.RetentionRule rule) {
+    Duration period = rule.period();
+    if (period != null && rule.type() != null && rule.status() != null) {
+      builder.retention(rule.type(), rule.status(), period);
+    } else if (period != null && rule.type() != null) {
+      builder.retention(rule.type(), period);
+    } else if (period != null && rule.status() != null) {
+      builder.retention(rule.status(), period);
+    } else {
+      throw new ConfigurationException("each of raftoral.retention-rules needs a period, and a type, a status or both, but one is " + rule);
+    }
   }
 
   /** Where a client finds the cluster. */

@@ -2,6 +2,7 @@ package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RunStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,7 @@ import org.springframework.util.unit.DataSize;
  * @param encryptionKeys file with the keys that encrypt values, which are stored as they are unless set; the same on every node
  * @param queues in which workflows wait, by name, each with running, running-per-key, rate, period, burst, waiting, kept-for and long-sleep; what an operator has changed since stays until these say something new
  * @param safeMode whether the node starts without executing workflow code, so that runs which kill it can be terminated
+ * @param retentionRules retention periods of some finished runs, each with a period and a workflow type, a final status or both
  */
 @ConfigurationProperties("raftoral")
 public record RaftoralProperties(
@@ -67,7 +69,8 @@ public record RaftoralProperties(
     @DefaultValue List<String> labels,
     @Nullable Path encryptionKeys,
     @DefaultValue Map<String, Queue> queues,
-    @DefaultValue("false") boolean safeMode) {
+    @DefaultValue("false") boolean safeMode,
+    @DefaultValue List<RetentionRule> retentionRules) {
 
   /** What the properties say. */
   @ConstructorBinding
@@ -100,7 +103,7 @@ public record RaftoralProperties(
         shutdown, workflows, limits, logSize, retention, health, Owners.LEADER, List.of(), null, Map.of());
   }
 
-  /** Without safe mode. */
+  /** Creates properties without safe mode and retention rules. */
   public RaftoralProperties(
       boolean enabled,
       Mode mode,
@@ -128,8 +131,17 @@ public record RaftoralProperties(
       Map<String, Queue> queues) {
     this(
         enabled, mode, cluster, node, peers, join, listen, advertise, console, dataDir, ssl, insecure, electionTimeout, client,
-        shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false);
+        shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false, List.of());
   }
+
+  /**
+   * The retention period of some finished runs.
+   *
+   * @param type their workflow type; any unless set
+   * @param status their final status; any unless set
+   * @param period how long they are kept
+   */
+  public record RetentionRule(@Nullable String type, @Nullable RunStatus status, @Nullable Duration period) {}
 
   /** What runs in this process. */
   public enum Mode {
@@ -179,6 +191,7 @@ public record RaftoralProperties(
    * @param concurrentRequests how many requests the node serves at once
    * @param clients how many clients may be connected to the node
    * @param runMemory heap budget for runs, above which they are evicted and finally starts are rejected; a quarter of the maximum heap unless set
+   * @param indexMemory heap budget for the search index, above which it omits the oldest finished runs; an eighth of the maximum heap unless set
    */
   public record Limits(
       @DefaultValue("1MB") DataSize payload,
@@ -187,14 +200,15 @@ public record RaftoralProperties(
       @DefaultValue("50000") int journal,
       @DefaultValue("4096") int concurrentRequests,
       @DefaultValue("5000") int clients,
-      @Nullable DataSize runMemory) {
+      @Nullable DataSize runMemory,
+      @Nullable DataSize indexMemory) {
     /** Binds the properties. */
     @ConstructorBinding
     public Limits {}
 
-    /** Creates limits with the default memory budget. */
+    /** Creates limits with the default memory budgets. */
     public Limits(DataSize payload, int openRuns, int outstandingStarts, int journal, int concurrentRequests, int clients) {
-      this(payload, openRuns, outstandingStarts, journal, concurrentRequests, clients, null);
+      this(payload, openRuns, outstandingStarts, journal, concurrentRequests, clients, null, null);
     }
   }
 

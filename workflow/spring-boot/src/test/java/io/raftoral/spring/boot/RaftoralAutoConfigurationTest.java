@@ -210,6 +210,27 @@ class RaftoralAutoConfigurationTest {
                         "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
   }
 
+  @Test
+  void theIndexBudgetReachesTheNode() {
+    application()
+        .withPropertyValues("raftoral.limits.index-memory=2KB")
+        .run(context -> assertThat(advice(context.getStartupFailure())).contains("2048"));
+  }
+
+  @Test
+  void retentionRulesReachTheNodeAndIncompleteOnesAreRejected() {
+    String rule = "raftoral.retention-rules[0].";
+    application()
+        .withPropertyValues(rule + "type=Checkout", rule + "status=failed", rule + "period=30d")
+        .run(context -> assertThat(context).hasNotFailed());
+    application()
+        .withPropertyValues(rule + "status=running", rule + "period=30d")
+        .run(context -> assertThat(advice(context.getStartupFailure())).contains("finished runs, not to status RUNNING"));
+    application()
+        .withPropertyValues(rule + "type=Checkout")
+        .run(context -> assertThat(advice(context.getStartupFailure())).contains("raftoral.retention-rules needs a period"));
+  }
+
   /** Whoever has founded such a cluster has to be able to start its nodes. */
   @Test
   void whereThereAreDataNothingIsFoundedAndNothingRefused() {
