@@ -2,16 +2,17 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** A workflow that another workflow has started. Use it on the parent's own threads only. */
+/** A handle to a workflow started by another workflow. Use it only on the parent's own threads. */
 public interface ChildWorkflow<O extends @Nullable Object> {
-  /** The id under which it was started. */
+  /** Returns the child's workflow ID. */
   String id();
 
   /**
-   * Waits durably for the child's end, and returns its result.
+   * Waits durably for the child to end and returns its result.
    *
-   * @throws WorkflowFailedException if it did not complete, or was not started because its id belongs to another run. Its
-   *     {@link WorkflowFailedException#status() status} tells a failed child from a cancelled or terminated one
+   * @throws WorkflowFailedException if the child did not complete, or was not started because its ID belongs to another
+   *     run. The {@link WorkflowFailedException#status() status} distinguishes failure from cancellation and
+   *     termination
    */
   O result();
 }

@@ -4,9 +4,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the calls of a client that concern runs: for traces, metrics, and headers that every start is to have. Registered with
- * {@link ClientOptions#withInterceptor} and, for a node's own clients, with {@link NodeBuilder#clientInterceptor}. The first
- * one is the outermost.
+ * Intercepts a client's calls on runs, for example for tracing, metrics or adding headers to every start. Register
+ * interceptors with {@link ClientOptions#withInterceptor} or, for a node's own clients,
+ * {@link NodeBuilder#clientInterceptor}. The first is outermost.
  *
  * <pre>{@code
  * final class TenantHeader implements ClientInterceptor {
@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Called by whichever threads use the client, several at a time.
+ * <p>Interceptors run on the calling threads and must be thread-safe.
  */
 public interface ClientInterceptor {
   /**
-   * Wraps a call.
+   * Intercepts one client call.
    *
-   * @param next carries the call out, with its own retries, and throws what the client's method throws. It may be called
-   *     again: the cluster recognises the repeated request
-   * @return what {@code next} gave
+   * @param next executes the call, including its internal retries, and throws what the client method throws. It may be
+   *     invoked again, because the cluster deduplicates the request
+   * @return the result of {@code next}
    */
   <T extends @Nullable Object> T intercept(ClientCall call, Supplier<T> next);
 }

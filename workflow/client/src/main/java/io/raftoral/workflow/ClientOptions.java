@@ -6,25 +6,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client outside the cluster connects; see {@link RaftoralClient#connect(ClientOptions)}. The {@code with…} methods
- * return a changed copy.
+ * Connection settings for a remote client; see {@link RaftoralClient#connect(ClientOptions)}. The {@code with…} methods
+ * return a modified copy.
  *
- * @param addresses {@code host:port} of nodes, at least one; one that answers is enough
- * @param timeout how long a request may take in all, unless the call says otherwise; positive
- * @param cluster the cluster's name, so that a node of another one is not asked by mistake; empty for any
- * @param tls certificates in files; null for plaintext, or if {@code certificates} has them
- * @param insecure allows unencrypted connections to other machines; not needed on loopback
- * @param interceptors wrap the client's calls, the first one outermost
- * @param certificates those in files or elsewhere, null for plaintext
- * @param valueCodec the one that the cluster's nodes have, null if they have none
+ * @param addresses the {@code host:port} addresses of one or more nodes; one reachable node is enough
+ * @param timeout the default total timeout of a request; must be positive
+ * @param cluster the expected cluster name, which guards against connecting to the wrong cluster; empty to accept any
+ * @param tls the certificate files; null for plaintext, or if {@code certificates} comes from another source
+ * @param insecure whether to allow unencrypted connections to other hosts; not needed on loopback
+ * @param interceptors the interceptors for the client's calls; the first is outermost
+ * @param certificates the source of certificates, whether files or another source; null for plaintext
+ * @param valueCodec the codec that the cluster's nodes use, or null if they use none
  */
 public record ClientOptions(
     List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure,
     List<ClientInterceptor> interceptors, @Nullable TlsSource certificates, @Nullable ValueCodec valueCodec) {
-  /** How long a request may take by default: thirty seconds. */
+  /** The default request timeout: 30 seconds. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Copies the lists and checks what can be checked without a network. */
+  /** Copies the lists and validates the settings, without accessing the network. */
   public ClientOptions {
     addresses = List.copyOf(addresses);
     interceptors = List.copyOf(interceptors);
@@ -43,51 +43,54 @@ public record ClientOptions(
     }
   }
 
-  /** Options without interceptors. */
+  /** Creates options without interceptors. */
   public ClientOptions(
       List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure) {
     this(addresses, timeout, cluster, tls, insecure, List.of(), tls);
   }
 
-  /** Options without a codec for values. */
+  /** Creates options without a value codec. */
   public ClientOptions(
       List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure,
       List<ClientInterceptor> interceptors, @Nullable TlsSource certificates) {
     this(addresses, timeout, cluster, tls, insecure, interceptors, certificates, null);
   }
 
-  /** Options for these nodes, of any cluster, with the default timeout. */
+  /** Returns options for connecting to the given nodes, with the default timeout and no cluster name check. */
   public static ClientOptions of(List<String> addresses) {
     return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", null, false);
   }
 
-  /** Options with another timeout. */
+  /** Returns a copy with the given request timeout. */
   public ClientOptions withTimeout(Duration newTimeout) {
     return new ClientOptions(addresses, newTimeout, cluster, tls, insecure, interceptors, certificates, valueCodec);
   }
 
-  /** Options for this cluster only. */
+  /** Returns a copy that connects only to the cluster with the given name. */
   public ClientOptions withCluster(String newCluster) {
     return new ClientOptions(addresses, timeout, newCluster, tls, insecure, interceptors, certificates, valueCodec);
   }
 
-  /** Options that allow or forbid unencrypted connections to other machines. */
+  /** Returns a copy that allows or forbids unencrypted connections to other hosts. */
   public ClientOptions withInsecure(boolean newInsecure) {
     return new ClientOptions(addresses, timeout, cluster, tls, newInsecure, interceptors, certificates, valueCodec);
   }
 
-  /** Options with these certificates, or null for plaintext. */
+  /** Returns a copy that uses mutual TLS with the given certificate files, or plaintext if null. */
   public ClientOptions withTls(@Nullable Tls newTls) {
     return withTls((TlsSource) newTls);
   }
 
-  /** Options with certificates from a key store, an {@code SSLContext} or files, or null for plaintext. */
+  /**
+   * Returns a copy that uses mutual TLS with certificates from a key store, an {@code SSLContext} or files, or
+   * plaintext if null.
+   */
   public ClientOptions withTls(@Nullable TlsSource source) {
     Tls files = source instanceof Tls given ? given : null;
     return new ClientOptions(addresses, timeout, cluster, files, insecure, interceptors, source, valueCodec);
   }
 
-  /** Options with one more interceptor, inside those that there are. */
+  /** Returns a copy with an additional interceptor. The first one added is outermost. */
   public ClientOptions withInterceptor(ClientInterceptor added) {
     return new ClientOptions(
         addresses,
@@ -100,7 +103,7 @@ public record ClientOptions(
         valueCodec);
   }
 
-  /** Options with the codec for values that the cluster's nodes have, or null for none. */
+  /** Returns a copy with the given value codec, which must match the cluster's, or with none if null. */
   public ClientOptions withValueCodec(@Nullable ValueCodec codec) {
     return new ClientOptions(addresses, timeout, cluster, tls, insecure, interceptors, certificates, codec);
   }

@@ -1,17 +1,18 @@
 package io.raftoral.workflow;
 
 /**
- * Options for a run that continues as a new one.
+ * Options for continue-as-new.
  *
- * @param children whether the new run takes over the children of this one; see {@link #withChildren}
+ * @param children whether the new run inherits this run's children; see {@link #withChildren}
  */
 public record ContinueOptions(boolean children) {
-  /** What becomes of children is said by the {@link ParentClosePolicy} with which they were started. */
+  /** The default options, under which each child is subject to the {@link ParentClosePolicy} it was started with. */
   public static final ContinueOptions DEFAULT = new ContinueOptions(false);
 
   /**
-   * The same, and the new run takes over all children of this one: open ones go on, whatever their {@link ParentClosePolicy}, which
-   * holds again at the end of the new run. It waits for them with {@link WorkflowContext#child}, also if they have ended before.
+   * Returns options under which the new run inherits all of this run's children. Open children keep running regardless
+   * of their {@link ParentClosePolicy}, which applies when the new run ends. The new run can await any child through
+   * {@link WorkflowContext#child}, even one that has already ended.
    */
   public ContinueOptions withChildren() {
     return new ContinueOptions(true);

@@ -25,9 +25,10 @@ public interface Effect<T extends @Nullable Object> {
   Effect<T> withRetry(RetryPolicy retry);
 
   /**
-   * Interrupts an attempt that takes longer, which then has failed with {@link java.util.concurrent.TimeoutException}. If its
-   * body does not end, the workflow goes on without it: the next attempt may run beside it, with the same {@link
-   * EffectContext#operationKey}, and what the body returns or reports later is ignored.
+   * Sets the timeout of each attempt. An attempt that exceeds it is interrupted and fails with
+   * {@link java.util.concurrent.TimeoutException}. If the body ignores the interrupt, the workflow continues without
+   * it, and its later result and progress reports are discarded. The next attempt may then run concurrently with it,
+   * using the same {@link EffectContext#operationKey}.
    */
   Effect<T> withTimeout(Duration timeout);
 

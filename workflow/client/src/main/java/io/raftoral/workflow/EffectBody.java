@@ -6,9 +6,11 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface EffectBody<T extends @Nullable Object> {
   /**
-   * Runs on the active node. It is interrupted when the node stops being active, or at the effect's timeout.
+   * Executes the side effect on the run's owner. The thread is interrupted if the node loses ownership or the side
+   * effect times out.
    *
-   * @throws Exception becomes the effect's outcome, and is retried if the policy says so
+   * @throws Exception if the attempt fails; the exception is recorded as its outcome, and the retry policy decides
+   *     whether to retry
    */
   T run(EffectContext context) throws Exception;
 }

@@ -3,24 +3,26 @@ package io.raftoral.workflow;
 import java.util.Map;
 
 /**
- * Identifies an execution of a side effect, for the services that it calls.
+ * Identifies one execution of a side effect, and provides the keys to pass to external services.
  *
- * @param workflowId the run's id
- * @param effect the effect's name
- * @param attempt 1 for the first attempt
- * @param idempotencyKey the same for every execution of this attempt, wherever it runs; different for every other
- *     attempt, effect and run, also of other clusters of the same name
- * @param operationKey the same for all attempts of this effect: what most targets should deduplicate by. A target that also
- *     stores failures under a key would refuse later attempts; give that one {@code idempotencyKey}
- * @param fencingToken never falls for a workflow, and grows when another node takes it over: a target that remembers the highest one
- *     it has seen for a workflow can refuse a request from the node before
- * @param node the name of the node that runs it
- * @param progress where a long effect reports how far it is, and finds how far earlier attempts came
- * @param workflowType the run's type
- * @param headers the run's, in the order of their names; see {@link StartOptions#withHeader}
- * @param mayHaveBegun whether this effect may have begun before, in an earlier attempt or on a node that died since. If not, nobody has
- *     to be asked whether it has happened already. Always true where a cluster's state cannot tell, such as for the first effect of a run
- * @param counts where an effect counts what it uses up, and finds what the run has used up before
+ * @param workflowId the run's workflow ID
+ * @param effect the name of the side effect
+ * @param attempt the attempt number, starting at 1
+ * @param idempotencyKey a key shared by every execution of this attempt, on any node. It differs for every other
+ *     attempt, side effect and run, including those of other clusters with the same name
+ * @param operationKey a key shared by all attempts of this side effect, by which most services should deduplicate. A
+ *     service that also stores failures by key would reject later attempts, so pass {@code idempotencyKey} to such a
+ *     service instead
+ * @param fencingToken a number that never decreases for a workflow and increases when another node takes it over. A
+ *     service that stores the highest token per workflow can reject requests from a previous owner
+ * @param node the name of the node that executes the side effect
+ * @param progress reports the progress of a long-running side effect and provides that of earlier attempts
+ * @param workflowType the name of the run's workflow type
+ * @param headers the run's headers, sorted by name; see {@link StartOptions#withHeader}
+ * @param mayHaveBegun whether this side effect may already have started, in an earlier attempt or on a node that has
+ *     since failed. If false, there is no need to check whether it was already performed. Always true if the cluster's
+ *     state cannot rule it out, for example for the first side effect of a run
+ * @param counts records the resources that this side effect consumes and provides the run's totals so far
  */
 public record EffectContext(
     String workflowId,
@@ -35,7 +37,7 @@ public record EffectContext(
     Map<String, String> headers,
     boolean mayHaveBegun,
     EffectCounts counts) {
-  /** An execution that may not be the first one, and counts nothing. */
+  /** Creates a context with {@code mayHaveBegun} set to true and no usage counters. */
   public EffectContext(
       String workflowId,
       String effect,
@@ -50,7 +52,7 @@ public record EffectContext(
     this(workflowId, effect, attempt, idempotencyKey, operationKey, fencingToken, node, progress, workflowType, headers, true, EffectCounts.NONE);
   }
 
-  /** An execution in a run of no type, without headers; for tests of effects. */
+  /** Creates a context with an empty workflow type and no headers, for testing side effects. */
   public EffectContext(
       String workflowId,
       String effect,
@@ -64,7 +66,7 @@ public record EffectContext(
   }
 
 
-  /** Whether both name the same execution; what it reports is no part of that. */
+  /** Returns whether both contexts identify the same execution. Reported progress and counts are ignored. */
   @Override
   public boolean equals(Object other) {
     return other instanceof EffectContext that

@@ -2,9 +2,12 @@ package io.raftoral.workflow;
 
 import java.util.Optional;
 
-/** Reports how far a long side effect is; see {@link EffectContext#progress()}. Safe for use by several threads. */
+/**
+ * Reports heartbeats and progress from a long-running side effect; see {@link EffectContext#progress()}. This interface
+ * is thread-safe.
+ */
 public interface EffectProgress {
-  /** Ignores reports, and has none. */
+  /** An instance that discards all reports. */
   EffectProgress NONE =
       new EffectProgress() {
         @Override
@@ -19,21 +22,22 @@ public interface EffectProgress {
       };
 
   /**
-   * Reports that the effect is alive, and where another attempt could continue. Returns at once. Of several reports in quick
-   * succession the latest is kept. One that cannot be, since it is larger than a payload may be or does not survive JSON, is
-   * logged and counts as a sign of life: the effect has done its work up to there, and an exception would have it done again.
+   * Records a heartbeat together with progress from which a later attempt can resume. Returns immediately. Of several
+   * reports in quick succession, only the latest is stored. A value that exceeds the payload limit or does not survive
+   * a JSON round trip is logged and counts only as a heartbeat, because throwing would cause completed work to be
+   * repeated.
    *
-   * @param progress a value that survives JSON
+   * @param progress a value that survives a JSON round trip
    */
   void report(Object progress);
 
   /**
-   * The effect's last report, from this attempt or an earlier one, on any node. After a failure the very last reports may be
-   * missing.
+   * Returns the latest progress reported by this or an earlier attempt, on any node. After a failure, the most recent
+   * reports may be missing.
    */
   <P> Optional<P> last(Class<P> type);
 
-  /** The effect's last report, read as a type with arguments; see {@link #last(Class)}. */
+  /** Returns the latest progress as a generic type; see {@link #last(Class)}. */
   default <P> Optional<P> last(TypeRef<P> type) {
     return Optional.empty();
   }

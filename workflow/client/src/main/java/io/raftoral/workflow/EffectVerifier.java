@@ -2,14 +2,19 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Asks the outside world what became of an effect; see {@link Effect#withVerify}. */
+/**
+ * Checks with an external system whether a side effect with a lost outcome was performed; see
+ * {@link Effect#withVerify}.
+ */
 @FunctionalInterface
 public interface EffectVerifier<T extends @Nullable Object> {
   /**
-   * Asks whether the effect happened. Runs on the active node, perhaps several times, and must not repeat the effect.
+   * Determines whether the side effect was performed. This runs on the run's owner, possibly several times, and must
+   * not repeat the side effect.
    *
-   * @param effect with the keys of the attempt whose outcome was lost, and the fencing token of the node that asks
-   * @throws Exception if there is no answer now; it is asked for again, a few times
+   * @param effect a context with the keys of the attempt whose outcome was lost, and the fencing token of the verifying
+   *     node
+   * @throws Exception if the outcome cannot be determined now; the verifier is retried a few times
    */
   Verified<T> verify(EffectContext effect) throws Exception;
 }

@@ -1,16 +1,19 @@
 package io.raftoral.workflow;
 
 /**
- * What a start does if the last run of its id has ended. While that run is open, or its parent is, which may still ask for the
- * result, a start always finds it.
+ * Determines whether a workflow ID can be reused after its latest run has ended. A start always returns the existing
+ * run while that run is open, or while its parent is open and may still request the result.
  */
 public enum IdReuse {
-  /** Finds the run that has ended: the id stands for one run for ever. */
+  /** Never reuses the ID: a start returns the run that has ended. */
   NEVER,
 
-  /** Begins a new run if the last one has failed, timed out, or was cancelled or terminated; finds one that has completed. */
+  /**
+   * Starts a new run if the latest one failed, timed out, or was cancelled or terminated. Returns the existing run if
+   * it completed.
+   */
   IF_FAILED,
 
-  /** Begins a new run, whatever came of the last one. */
+  /** Starts a new run regardless of how the latest one ended. */
   IF_ENDED
 }

@@ -1,12 +1,13 @@
 package io.raftoral.workflow;
 
 /**
- * What becomes of the signals and updates that a workflow received after the position from which it is {@linkplain
- * RaftoralClient#restart(String, long, LaterSignals, String) restarted}. Those that it had not received yet are delivered either way.
+ * Determines what a {@linkplain RaftoralClient#restart(String, long, LaterSignals, String) restart} does with signals
+ * and updates that the workflow received after the restart position. Those that were still pending are always
+ * delivered.
  */
 public enum LaterSignals {
-  /** They are delivered again, since what they did is undone. */
+  /** Redelivers them, because the restart discards their effect on the run. */
   DELIVER_AGAIN,
-  /** They are dropped: for those that were wrong themselves, or will be sent anew, with other request ids. */
+  /** Drops them. Use this if they were incorrect, or will be sent again with new request IDs. */
   DROP
 }

@@ -19,10 +19,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures and starts a node; see {@link Raftoral#node}. Not safe for use by several threads.
+ * Configures and starts a node; see {@link Raftoral#node}. This class is not thread-safe.
  *
- * <p>Each method refuses a malformed setting at once. {@link #start()} checks whether the settings fit together, and fit the
- * machine.
+ * <p>Each method rejects a malformed setting immediately. {@link #start()} checks that the settings are consistent with
+ * each other and usable on this host.
  */
 public final class NodeBuilder {
   private static final Duration MAX_RETENTION = Duration.ofDays(365_000);
@@ -64,8 +64,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets where to accept connections: {@code host:port}, IPv6 addresses in brackets. {@code 0.0.0.0} or {@code [::]} is every
-   * interface. Port 0 picks a free port, which only the single node of a cluster may do. Required.
+   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. Required. {@code 0.0.0.0} or
+   * {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed only in a single-node cluster.
    *
    * @throws ConfigurationException if the address is malformed
    */
@@ -75,8 +75,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the address at which others reach this node. Default: its entry in {@link #peers(String)}, from which it must not
-   * differ.
+   * Sets the address at which other nodes and clients reach this node. It defaults to this node's entry in
+   * {@link #peers(String)} and must match that entry.
    *
    * @throws ConfigurationException if the address is malformed
    */
@@ -86,11 +86,11 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets all nodes that found the cluster, this one included, with the address at which this node reaches each: {@code
-   * n1=host:port,n2=host:port}; semicolons, spaces and line ends separate them too. Every node needs the same names. Required,
-   * unless the node {@linkplain #join joins}.
+   * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}. Each address is the
+   * one at which this node reaches that member. Semicolons, spaces and line breaks are also accepted as separators.
+   * Every node must list the same names. Required unless the node {@linkplain #join joins} an existing cluster.
    *
-   * @throws ConfigurationException if the list is malformed, or names a node twice
+   * @throws ConfigurationException if the list is malformed or names a node twice
    */
   public NodeBuilder peers(String peers) {
     SortedMap<String, HostPort> parsed = new TreeMap<>();
@@ -115,7 +115,7 @@ public final class NodeBuilder {
     return items;
   }
 
-  /** Sets all nodes that found the cluster, as a map of names to addresses; see {@link #peers(String)}. */
+  /** Sets the cluster's initial members as a map from name to address; see {@link #peers(String)}. */
   public NodeBuilder peers(Map<String, String> peers) {
     SortedMap<String, HostPort> parsed = new TreeMap<>();
     peers.forEach((peer, address) -> addPeer(parsed, peer, address));
@@ -124,11 +124,11 @@ public final class NodeBuilder {
   }
 
   /**
-   * Joins an existing cluster, to which this node was added with {@link RaftoralClient#addNode}; replaces {@link
-   * #peers(String)}. The node begins to vote when it has caught up, unless it was added as a learner.
+   * Joins an existing cluster to which this node was added with {@link RaftoralClient#addNode}. Use this instead of
+   * {@link #peers(String)}. The node becomes a voter once it has caught up, unless it was added as a learner.
    *
-   * @param addresses {@code host:port} of nodes of the cluster, one of which has to answer; names before them, as in
-   *     {@code n1=host:port}, are allowed
+   * @param addresses the {@code host:port} addresses of cluster nodes, at least one of which must be reachable; name
+   *     prefixes, as in {@code n1=host:port}, are allowed
    * @throws ConfigurationException if an address is malformed
    */
   public NodeBuilder join(String addresses) {
@@ -140,44 +140,44 @@ public final class NodeBuilder {
     return this;
   }
 
-  /** Sets the directory of this node's log and state, which is created if missing. Required. */
+  /** Sets the directory for this node's log and state, which is created if missing. Required. */
   public NodeBuilder dataDir(Path directory) {
     dataDir = directory;
     return this;
   }
 
-  /** Sets the cluster's name, the same on every node. Default: {@code raftoral}. */
+  /** Sets the cluster name, which must be the same on every node. Default: {@code raftoral}. */
   public NodeBuilder cluster(String name) {
     cluster = Names.check("cluster", name);
     return this;
   }
 
   /**
-   * Encrypts and authenticates all connections, with this node's certificate in a directory: {@code ca.pem}, {@code
-   * NAME.pem} and {@code NAME.key}, NAME being the node's name. They are checked once a second, and new connections
-   * use what has changed.
+   * Enables mutual TLS for all connections, using {@code ca.pem}, {@code NAME.pem} and {@code NAME.key} in a directory.
+   * NAME is the node's name. The files are checked for changes once per second, and new connections use the updated
+   * certificates.
    */
   public NodeBuilder tls(Path directory) {
     return tls(Tls.in(directory, name));
   }
 
-  /** Encrypts and authenticates all connections, with certificates in any files; see {@link #tls(Path)}. */
+  /** Enables mutual TLS for all connections, using the given certificate files; see {@link #tls(Path)}. */
   public NodeBuilder tls(Tls files) {
     return tls((TlsSource) files);
   }
 
-  /** Encrypts and authenticates all connections, with certificates from a key store, an {@code SSLContext} or files. */
+  /** Enables mutual TLS for all connections, using certificates from a key store, an {@code SSLContext} or files. */
   public NodeBuilder tls(TlsSource source) {
     tls = source;
     return this;
   }
 
-  /** Allows unencrypted connections to other machines. Not needed on loopback, nor with {@link #tls(Path)}. */
+  /** Allows unencrypted connections to other hosts. Not needed on loopback or with {@link #tls(Path)}. */
   public NodeBuilder insecure() {
     return insecure(true);
   }
 
-  /** Allows or forbids unencrypted connections to other machines. */
+  /** Allows or forbids unencrypted connections to other hosts. */
   public NodeBuilder insecure(boolean allowed) {
     insecure = allowed;
     return this;
@@ -194,30 +194,31 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how long followers hear nothing from a leader before the first of them campaigns. The leader sends heartbeats ten times
-   * as often. A dead leader is replaced after little more than one timeout, and after up to two if a campaign comes to nothing.
-   * The same on every node; 100 ms to 60 s. Default: one second.
+   * Sets how long followers wait without contact from the leader before one starts an election. The leader sends ten
+   * heartbeats per timeout. A failed leader is replaced after slightly more than one timeout, or up to two if an
+   * election fails. Use the same value on every node, from 100 ms to 60 s. Default: 1 s.
    */
   public NodeBuilder electionTimeout(Duration timeout) {
     electionTimeout = timeout;
     return this;
   }
 
-  /** Sets how long requests of {@link RaftoralNode#client()} may take, unless the call says otherwise. Default: 30 s. */
+  /** Sets the default request timeout of {@link RaftoralNode#client()}. Default: 30 s. */
   public NodeBuilder clientTimeout(Duration timeout) {
     clientTimeout = timeout;
     return this;
   }
 
-  /** Sets the largest size of an input, value or result as JSON, in bytes; 1 KiB to 2 MiB. Default: 1 MiB. */
+  /** Sets the maximum JSON size of an input, value or result, in bytes; 1 KiB to 2 MiB. Default: 1 MiB. */
   public NodeBuilder maxPayloadBytes(int bytes) {
     limits = limits.withMaxPayloadBytes(bytes);
     return this;
   }
 
   /**
-   * Sets how many runs may be open, sleeping ones included. Beyond it, starts are refused with {@link
-   * RefusedException.Code#OVERLOADED}; children of running workflows are not. The same on every node. Default: a million.
+   * Sets the maximum number of open runs, including suspended ones. Further starts are refused with
+   * {@link RefusedException.Code#OVERLOADED}, except for children of running workflows. Use the same value on every
+   * node. Default: 1,000,000.
    */
   public NodeBuilder maxOpenRuns(int runs) {
     limits = limits.withMaxOpenRuns(runs);
@@ -245,8 +246,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many starts this node processes at once, and as many signals, updates and cancellations; 1 to a million. Beyond
-   * it they are refused with {@link RefusedException.Code#OVERLOADED}. Default: 10 000.
+   * Sets the maximum number of starts in flight on this node; 1 to 1,000,000. The same number of signals, updates and
+   * cancellations may be in flight. Further requests are refused with {@link RefusedException.Code#OVERLOADED}.
+   * Default: 10,000.
    */
   public NodeBuilder maxOutstandingStarts(int starts) {
     limits = limits.withMaxOutstandingStarts(starts);
@@ -254,10 +256,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many durable operations one run may have, in all its branches together; 100 to 1 000 000. Beyond it they throw
-   * {@link LimitExceededException}, but compensations of sagas may take as many again. Rebuilding a run's thread goes through
-   * all of them, so a run without end should {@linkplain WorkflowContext#continueAsNew continue as new}. The same on every
-   * node. Default: 50 000.
+   * Sets the maximum number of durable operations per run, across all its branches; 100 to 1,000,000. Further
+   * operations throw {@link LimitExceededException}, but saga compensations may use the same number again. Replay
+   * processes the whole journal, so a run that never ends should {@linkplain WorkflowContext#continueAsNew continue as
+   * new}. Use the same value on every node. Default: 50,000.
    */
   public NodeBuilder maxJournal(int positions) {
     limits = limits.withMaxJournal(positions);
@@ -265,8 +267,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many requests this node serves at once; 16 times as many may wait for results. Further ones are refused with
-   * {@link RefusedException.Code#OVERLOADED}. 1 to 1 000 000. Default: 4096.
+   * Sets the maximum number of requests that this node processes concurrently; 1 to 1,000,000. Sixteen times as many
+   * may be waiting for results. Further requests are refused with {@link RefusedException.Code#OVERLOADED}. Default:
+   * 4096.
    */
   public NodeBuilder maxConcurrentRequests(int requests) {
     maxConcurrentRequests = requests;
@@ -274,8 +277,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many clients may be connected to this node; 1 to 1 000 000. Further ones are refused, and ask another node. Most
-   * processes have one, and all may be connected to the leader. Default: 5000.
+   * Sets the maximum number of clients connected to this node; 1 to 1,000,000. Further clients are refused and try
+   * another node. Most processes have one client, and all clients may connect to the leader. Default: 5000.
    */
   public NodeBuilder maxClients(int clients) {
     maxClients = clients;
@@ -283,8 +286,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets by how many bytes the log grows before the state is made durable and the log compacted. As much again stays for
-   * followers that are a little behind; others get a snapshot. At least 1 MiB. Default: 64 MiB.
+   * Sets how many bytes the log grows by before the state is persisted and the log is compacted. The same amount is
+   * retained for slightly lagging followers; followers further behind receive a snapshot. At least 1 MiB. Default: 64
+   * MiB.
    */
   public NodeBuilder logBytes(long bytes) {
     logBytes = bytes;
@@ -292,8 +296,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how this node stores its log. A node that used the other type before takes its log over when it starts. The nodes of a
-   * cluster may differ. Default: {@link LogStoreType#SEGMENTS}.
+   * Sets the storage format of this node's log. An existing log in the other format is migrated at startup. The nodes
+   * of a cluster may use different formats. Default: {@link LogStoreType#SEGMENTS}.
    */
   public NodeBuilder logStore(LogStoreType type) {
     logStore = type;
@@ -301,8 +305,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets which nodes act for workflows. {@link Owners#EVERY_NODE} takes effect as soon as all members have it, and ends when one does
-   * not any more; workflows that are open go on meanwhile. Default: {@link Owners#LEADER}.
+   * Sets which nodes own and execute workflows. {@link Owners#EVERY_NODE} is in effect only while all members are
+   * configured with it. Open workflows continue when the policy changes. Default: {@link Owners#LEADER}.
    */
   public NodeBuilder owners(Owners policy) {
     owners = policy;
@@ -310,8 +314,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Says something of this node that some workflows need, such as {@code gpu}: types that {@linkplain WorkflowType#withRunsOn run on}
-   * that label act only on nodes which have it. Adds to those that were given before.
+   * Adds labels that describe this node's capabilities, such as {@code gpu}. Workflow types that
+   * {@linkplain WorkflowType#withRunsOn require a label} are executed only on nodes that have it. Repeated calls
+   * accumulate labels.
    */
   public NodeBuilder label(String... names) {
     for (String each : names) {
@@ -360,7 +365,10 @@ public final class NodeBuilder {
     return time.compareTo(MAX_RETENTION) > 0 ? MAX_RETENTION : time;
   }
 
-  /** Registers a workflow. Every node of a cluster needs the same ones. */
+  /**
+   * Registers a workflow type. Register the same types on every node, unless {@link WorkflowType#withRunsOn} restricts
+   * a type to some nodes.
+   */
   public NodeBuilder register(WorkflowType<?, ?> type) {
     Providers.annotated().checkValues(type, lint);
     types.add(type);
@@ -368,11 +376,12 @@ public final class NodeBuilder {
   }
 
   /**
-   * Registers a class with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, and weaves it if that was not done at
-   * build time.
+   * Registers a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, and weaves it unless
+   * it was woven at build time.
    *
-   * @param dependencies the arguments of its constructor: services that its side effects call. All runs share them
-   * @throws ConfigurationException if it cannot be a workflow; the message lists all that has to be changed
+   * @param dependencies the constructor arguments, typically services that its side effects call; they are shared by
+   *     all runs
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
    */
   public NodeBuilder register(Class<?> workflow, Object... dependencies) {
     Object[] given = dependencies.length == 0 ? resolved(workflow) : dependencies;
@@ -388,40 +397,44 @@ public final class NodeBuilder {
   }
 
   /**
-   * Where {@link #register(Class, Object...)} finds what the constructor of a workflow class takes if it is told nothing, such
-   * as an injector: {@code parameter -> injector.getInstance(parameter.getType())}. To be called before it. A class with
-   * several constructors has to be registered with its dependencies.
+   * Sets a resolver for the constructor arguments of workflow classes that are registered without explicit
+   * dependencies. Example: {@code parameter -> injector.getInstance(parameter.getType())}. Call this before
+   * {@link #register(Class, Object...)}. A class with several constructors must be registered with explicit
+   * dependencies.
    */
   public NodeBuilder dependencies(Function<Parameter, Object> resolver) {
     dependencies = resolver;
     return this;
   }
 
-  /** Adds an interceptor of workflow code and side effects, inside those that there are. */
+  /** Adds an interceptor for workflow code and side effects. The first one added is outermost. */
   public NodeBuilder interceptor(WorkflowInterceptor interceptor) {
     interceptors.add(interceptor);
     return this;
   }
 
   /**
-   * Encrypts values before they are stored or sent, with {@link AesGcm} or another codec. All nodes and clients of the cluster need the
-   * same one. Default: values are stored as they are.
+   * Sets a codec, such as {@link AesGcm}, that encrypts values before they are stored or sent. All nodes and clients of
+   * the cluster need the same codec. By default, values are stored unencrypted.
    */
   public NodeBuilder valueCodec(ValueCodec codec) {
     valueCodec = codec;
     return this;
   }
 
-  /** Adds an interceptor of the calls of {@link RaftoralNode#client()} and of {@link #client()}, inside those that there are. */
+  /**
+   * Adds an interceptor for calls made through {@link RaftoralNode#client()} and {@link #client()}. The first one added
+   * is outermost.
+   */
   public NodeBuilder clientInterceptor(ClientInterceptor interceptor) {
     clientInterceptors.add(interceptor);
     return this;
   }
 
   /**
-   * A client of the node that {@link #start()} is going to start, to be handed to what workflows depend on. Until then, and
-   * when the node has closed, its methods throw {@link NodeStoppedException}. It takes the timeout and the interceptors that
-   * are set now.
+   * Returns a client for the node that {@link #start()} will start, so that it can be passed to workflow dependencies
+   * in advance. Its methods throw {@link NodeStoppedException} before the node starts and after it closes. It uses the
+   * timeout and interceptors configured at the time of this call.
    */
   public RaftoralClient client() {
     return client(valueCodec);
@@ -443,8 +456,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets what {@link #register(Class, Object...)} does about code that is not deterministic; call this before it. Default:
-   * {@link LintPolicy#DEFAULT}, which refuses some of it and logs the rest.
+   * Sets how {@link #register(Class, Object...)} handles nondeterministic code. Call this before registering. Default:
+   * {@link LintPolicy#DEFAULT}, which rejects some findings and logs the rest.
    */
   public NodeBuilder lint(LintPolicy policy) {
     lint = policy;
@@ -452,8 +465,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets whether {@link #register(Class, Object...)} weaves classes that were not woven at build time; call this before it.
-   * False refuses them, for builds that weave and must not forget to. Default: true.
+   * Sets whether {@link #register(Class, Object...)} weaves classes that were not woven at build time. Call this before
+   * registering. If false, such classes are rejected, which enforces build-time weaving. Default: true.
    */
   public NodeBuilder weaveAtRegistration(boolean weave) {
     weaving = weave;
@@ -461,32 +474,32 @@ public final class NodeBuilder {
   }
 
   /**
-   * Opens a console with the node: a page in the browser and an HTTP interface, for this machine alone. Needs the artifact {@code
-   * raftoral-console}.
+   * Starts the web console and its HTTP API together with the node, accessible only from this host. Requires the
+   * {@code raftoral-console} artifact.
    *
-   * @param address {@code host:port} on loopback
+   * @param address a loopback {@code host:port}
    */
   public NodeBuilder console(String address) {
     return console(ConsoleOptions.on(address));
   }
 
-  /** Opens a console with the node; see {@link #console(String)}. */
+  /** Starts the web console together with the node, using the given options; see {@link #console(String)}. */
   public NodeBuilder console(ConsoleOptions options) {
     console = options;
     return this;
   }
 
-  /** Sets a listener for events on this node, for displays and tests. */
+  /** Sets a listener for events on this node, for monitoring displays and tests. */
   public NodeBuilder listener(NodeListener listener) {
     this.listener = listener;
     return this;
   }
 
   /**
-   * Starts the node, and returns when it listens. The cluster has a leader once a majority has started.
+   * Starts the node and returns once it is listening. The cluster elects a leader once a majority of nodes has started.
    *
-   * @throws ConfigurationException if a setting is missing or cannot work, a port is in use, or the directory is locked
-   *     or belongs to another node or cluster; nothing is left open
+   * @throws ConfigurationException if a setting is missing or invalid, a port is in use, or the data directory is
+   *     locked or belongs to another node or cluster; no resources are left open
    */
   public RaftoralNode start() {
     SortedMap<String, HostPort> members =
@@ -550,26 +563,27 @@ public final class NodeBuilder {
   }
 
   /**
-   * Fills the data directory from a backup, without starting the node. Do this for all nodes of a new cluster with the same
-   * backup; the cluster then begins where the backup ends. Needs the {@link #peers}, {@link #dataDir} and {@link #cluster} with
-   * which the node will be started; number and names of nodes may differ from the old cluster's.
+   * Restores a backup into the data directory, without starting the node. Restore the same backup on every node of a
+   * new cluster, which then starts from the backed-up state. First set the {@link #peers}, {@link #dataDir} and
+   * {@link #cluster} with which the node will be started. The number and names of the nodes may differ from the old
+   * cluster's.
    *
-   * <p>Open runs continue from their last checkpoint in the backup. Side effects that ran after it run again, with the same
-   * idempotency keys if the cluster has the same name.
+   * <p>Open runs resume from their last checkpoint in the backup. Side effects executed after that checkpoint are
+   * executed again, with the same idempotency keys if the cluster name is unchanged.
    *
-   * @param backup a file that {@link RaftoralClient#backup} wrote
-   * @throws ConfigurationException if the backup is damaged, or the directory is not empty
+   * @param backup a file written by {@link RaftoralClient#backup}
+   * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
     return Providers.nodes().restore(restored(), backup);
   }
 
   /**
-   * Fills the data directory of a node that has lost its data, from a backup of the running cluster to which it returns. The
-   * node has forgotten its votes and what it acknowledged, so do this while all others are up.
+   * Restores a node that lost its data from a backup of its running cluster, so that it can rejoin. The node no longer
+   * knows its votes or the entries it acknowledged, so do this only while all other nodes are up.
    *
-   * @param backup a file that {@link RaftoralClient#backup} wrote
-   * @throws ConfigurationException if the backup is damaged, or the directory is not empty
+   * @param backup a file written by {@link RaftoralClient#backup}
+   * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup rejoin(Path backup) {
     return Providers.nodes().rejoin(restored(), backup);

@@ -2,16 +2,18 @@ package io.raftoral.workflow;
 
 /** What a schedule does at a due time if its previous run is still open. */
 public enum OverlapPolicy {
-  /** Skips that time. */
+  /** Skips the due time. */
   SKIP,
-  /** Starts another run beside it. */
+  /** Starts another run concurrently. */
   ALLOW,
-  /** Starts one run when the previous one has ended; of several due times in between, the first one counts. */
+  /**
+   * Starts one run after the previous run ends. If several times become due in the meantime, only the first is used.
+   */
   BUFFER_ONE,
-  /** Starts a run for each due time, one after the other. */
+  /** Starts a run for every due time, sequentially. */
   BUFFER_ALL,
-  /** Cancels the previous run, and starts the next one when it has ended. */
+  /** Cancels the previous run and starts the next one after it ends. */
   CANCEL_OTHER,
-  /** Terminates the previous run, and starts the next one at once. */
+  /** Terminates the previous run and starts the next one immediately. */
   TERMINATE_OTHER
 }

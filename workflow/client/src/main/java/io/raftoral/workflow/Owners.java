@@ -3,17 +3,17 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * Which nodes act for workflows: run their code ahead, and their side effects. All others shadow it, one checkpoint behind. See {@link
- * NodeBuilder#owners}.
+ * Determines which nodes own workflows. A run's owner executes its code and side effects. The other nodes execute
+ * shadows, which follow the committed journal. See {@link NodeBuilder#owners}.
  */
 public final class Owners {
-  /** The leader acts for all workflows. */
+  /** The leader owns all workflows. */
   public static final Owners LEADER = new Owners("leader");
 
   /**
-   * Each node acts for about the same number of them. When one dies, the others take over its share and continue their own work.
-   * Long-running side effects survive a pause of up to two election timeouts on any node. Side effects of different workflows
-   * then run in different processes: they share no locks, caches or sessions.
+   * Workflows are distributed about evenly across all nodes. If a node fails, the others take over its workflows and
+   * keep their own. Long-running side effects survive a pause of up to two election timeouts on any node. Side effects
+   * of different workflows run in different processes, so they cannot share locks, caches or sessions.
    */
   public static final Owners EVERY_NODE = new Owners("every-node");
 
@@ -24,9 +24,9 @@ public final class Owners {
   }
 
   /**
-   * The policy that is written like this: {@code leader} or {@code every-node}.
+   * Parses a policy name: {@code leader} or {@code every-node}.
    *
-   * @throws ConfigurationException if there is none
+   * @throws ConfigurationException if the name is unknown
    */
   public static Owners of(String text) {
     return List.of(LEADER, EVERY_NODE).stream()
@@ -35,7 +35,7 @@ public final class Owners {
         .orElseThrow(() -> new ConfigurationException("owners must be \"leader\" or \"every-node\", but is \"" + text + "\""));
   }
 
-  /** As it is written in settings. */
+  /** Returns the policy name as it is written in configuration. */
   @Override
   public String toString() {
     return text;

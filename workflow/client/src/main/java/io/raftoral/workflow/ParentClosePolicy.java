@@ -4,8 +4,8 @@ package io.raftoral.workflow;
 public enum ParentClosePolicy {
   /** Terminates the child. */
   TERMINATE,
-  /** Cancels the child, which may compensate. */
+  /** Requests cancellation of the child, which can then compensate. */
   REQUEST_CANCEL,
-  /** Lets the child go on. */
+  /** Leaves the child running. */
   ABANDON
 }

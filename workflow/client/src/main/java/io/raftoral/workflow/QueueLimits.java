@@ -3,41 +3,43 @@ package io.raftoral.workflow;
 import java.time.Duration;
 
 /**
- * How many runs a queue lets begin. All limits hold for the whole cluster, whichever nodes run the workflows.
+ * The cluster-wide concurrency, rate and length limits of a queue; see {@link Queues#put}.
  *
- * @param running how many may run at a time; 0 for any number
- * @param runningPerKey how many of one {@linkplain QueueEntry#key key}; 0 for any number. Runs without a key are not limited by it
- * @param rate how many may begin in a {@code period}; 0 for any number
- * @param period of the rate, from a millisecond to a day
- * @param burst how many may begin at once if none has for a while: in a time <i>t</i>, at most {@code burst} + {@code rate} ·
- *     <i>t</i> / {@code period} begin
- * @param waiting how many may wait; more are refused with {@link RefusedException.Code#OVERLOADED}
- * @param keptFor how long, at least, a side effect's place is kept from when it has begun, unless its body returns: for when it is
- *     interrupted, or its process dies or is cut off, and the service that it has called may still be at it. From {@value
- *     #MIN_KEPT_SECONDS} s to a day
- * @param longSleep a run whose wait is to last for so long, or may, gives its place back when it falls asleep, and goes on without one.
- *     That is after 10 to 20 s, and only if a minute is left then; zero if runs keep their places
+ * @param running the maximum number of concurrent runs; 0 for unlimited
+ * @param runningPerKey the maximum number of concurrent runs per {@linkplain QueueEntry#key concurrency key}; 0 for
+ *     unlimited. It does not apply to runs without a key
+ * @param rate the maximum number of starts per {@code period}; 0 for unlimited
+ * @param period the period of the rate, from one millisecond to one day
+ * @param burst the number of runs that may start at once after an idle period. In any interval <i>t</i>, at most
+ *     {@code burst} + {@code rate} · <i>t</i> / {@code period} runs start
+ * @param waiting the maximum queue length; further starts are refused with {@link RefusedException.Code#OVERLOADED}
+ * @param keptFor the minimum time, from the start of a side effect, for which its permit is retained unless its body
+ *     returns. It applies after an interrupt, node failure or partition, when the remote service may still be
+ *     processing the call. From {@value #MIN_KEPT_SECONDS} seconds to one day
+ * @param longSleep a run that may wait at least this long releases its permit when it is suspended, and does not
+ *     reacquire one on resuming. Runs are suspended after 10 to 20 s of waiting, and only if at least a minute remains.
+ *     Zero means that runs keep their permits
  */
 public record QueueLimits(int running, int runningPerKey, int rate, Duration period, int burst, long waiting, Duration keptFor, Duration longSleep) {
-  /** How many runs wait at most in a queue of which nothing else is said. */
+  /** The default maximum queue length. */
   public static final long DEFAULT_WAITING = 1_000_000;
 
-  /** How long a place is kept of which nothing else is said. */
+  /** The default {@code keptFor}: 40 seconds. */
   public static final Duration DEFAULT_KEPT = Duration.ofSeconds(40);
 
-  /** The least {@code keptFor}, in seconds: a process needs a few tries to say that it is there. */
+  /** The minimum {@code keptFor}, in seconds. It leaves time for a node to send several heartbeats. */
   public static final int MIN_KEPT_SECONDS = 5;
 
-  /** The highest {@code rate} and {@code burst}. */
+  /** The maximum {@code rate} and {@code burst}. */
   public static final int MAX_RATE = 1_000_000;
 
-  /** The least that may begin at once so that a rate is reached: a run begins some milliseconds after its time has come. */
+  /** The scheduling delay, in milliseconds, that the default burst makes up for so that the rate can be reached. */
   private static final long BURST_MS = 50;
 
-  /** Runs begin at once, however many there are. */
+  /** No concurrency or rate limit: runs start immediately. */
   public static final QueueLimits NONE = new QueueLimits(0, 0, 0, Duration.ofSeconds(1), 1, DEFAULT_WAITING, DEFAULT_KEPT, Duration.ZERO);
 
-  /** Checks that all numbers are in their ranges. */
+  /** Validates that all values are in range. */
   public QueueLimits {
     if (running < 0 || runningPerKey < 0) {
       throw new ConfigurationException(
@@ -61,46 +63,52 @@ public record QueueLimits(int running, int runningPerKey, int rate, Duration per
     }
   }
 
-  /** At most so many run at a time; 0 for any number. */
+  /** Returns limits that allow at most {@code running} concurrent runs, or any number if it is 0. */
   public static QueueLimits atMost(int running) {
     return NONE.withRunning(running);
   }
 
-  /** The same with another {@code running}. */
+  /** Returns a copy with the given maximum number of concurrent runs. */
   public QueueLimits withRunning(int changed) {
     return new QueueLimits(changed, runningPerKey, rate, period, burst, waiting, keptFor, longSleep);
   }
 
-  /** The same with another {@code runningPerKey}: with 1, runs of a key follow one another, those of one priority in their order. */
+  /**
+   * Returns a copy with the given maximum number of concurrent runs per key. With 1, the runs of a key execute
+   * sequentially, in start order within each priority.
+   */
   public QueueLimits withRunningPerKey(int changed) {
     return new QueueLimits(running, changed, rate, period, burst, waiting, keptFor, longSleep);
   }
 
   /**
-   * The same with another rate. Also sets {@code burst} to 1 plus the whole number of starts that the rate allows in 50 ms, so rates below
-   * 20 per second never start two at once.
+   * Returns a copy that allows {@code changed} starts per period {@code each}. Also sets {@code burst} to 1 plus the
+   * whole number of starts that the rate allows in 50 ms, so rates below 20 per second never start two runs at once.
    */
   public QueueLimits withRate(int changed, Duration each) {
     long burstAtOnce = 1 + Math.max(0L, changed) * BURST_MS / Math.max(1, each.toMillis());
     return new QueueLimits(running, runningPerKey, changed, each, (int) Math.min(MAX_RATE, burstAtOnce), waiting, keptFor, longSleep);
   }
 
-  /** The same with another {@code burst}. With a smaller one than {@link #withRate} sets, the rate may not be reached. */
+  /**
+   * Returns a copy with the given burst size. With a smaller burst than {@link #withRate} sets, throughput may stay
+   * below the rate.
+   */
   public QueueLimits withBurst(int changed) {
     return new QueueLimits(running, runningPerKey, rate, period, changed, waiting, keptFor, longSleep);
   }
 
-  /** The same with another {@code waiting}. */
+  /** Returns a copy with the given maximum queue length. */
   public QueueLimits withWaiting(long changed) {
     return new QueueLimits(running, runningPerKey, rate, period, burst, changed, keptFor, longSleep);
   }
 
-  /** The same with another {@code keptFor}. */
+  /** Returns a copy with the given minimum time for retaining the permit of an interrupted or lost side effect. */
   public QueueLimits withKeptFor(Duration changed) {
     return new QueueLimits(running, runningPerKey, rate, period, burst, waiting, changed, longSleep);
   }
 
-  /** The same with another {@code longSleep}. */
+  /** Returns a copy with the given minimum wait for which a suspended run releases its permit. */
   public QueueLimits withLongSleep(Duration changed) {
     return new QueueLimits(running, runningPerKey, rate, period, burst, waiting, keptFor, changed);
   }

@@ -7,86 +7,93 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts workflows, talks to them and describes them, through any node. Requests are repeated at other nodes while that is safe.
- * Methods block; the client is safe for use by several threads.
+ * A client that starts, signals, queries and inspects workflows through any node of a cluster. It retries requests on
+ * other nodes when that is safe. Methods block, and the client is thread-safe.
  */
 public interface RaftoralClient extends AutoCloseable {
 
   /**
-   * Creates a client outside the cluster.
+   * Creates a remote client, for use outside the cluster.
    *
-   * @param addresses {@code host:port} of nodes; one that answers is enough
-   * @param timeout how long a request may take in all, unless the call says otherwise
-   * @throws ConfigurationException if there is no address, or a malformed one
+   * @param addresses the {@code host:port} addresses of nodes; one reachable node is enough
+   * @param timeout the default total timeout of a request
+   * @throws ConfigurationException if no address is given or an address is malformed
    */
   static RaftoralClient connect(List<String> addresses, Duration timeout) {
     return connect(ClientOptions.of(addresses).withTimeout(timeout));
   }
 
   /**
-   * Creates a client outside the cluster, which connects when it is first used.
+   * Creates a remote client with the given options. It connects on first use.
    *
-   * @throws ConfigurationException if an address is malformed, or on another machine without {@code insecure}
+   * @throws ConfigurationException if an address is malformed, or would be an unencrypted connection to another host
+   *     without {@code insecure}
    */
   static RaftoralClient connect(ClientOptions options) {
     return Providers.clients().connect(options);
   }
 
   /**
-   * Starts a run, or finds it: the same id means the same run. When this returns, the start is committed: no failure of
-   * a minority of nodes can lose it.
+   * Starts a run, or returns the existing run with this workflow ID. When this method returns, the start is committed
+   * and survives the failure of any minority of nodes.
    *
-   * @param id at most 256 bytes of UTF-8, any characters
-   * @throws RefusedException with code {@code ID_IN_USE} if a run of this id has another type or input
+   * @param id the workflow ID: any characters, at most 256 bytes of UTF-8
+   * @throws RefusedException with code {@code ID_IN_USE} if a run with this ID has a different type or input
    */
   default <I, O extends @Nullable Object> WorkflowHandle<O> start(WorkflowType<I, O> type, String id, I input) {
     return start(type, id, input, StartOptions.DEFAULT);
   }
 
-  /** Starts a run with options. If there is a run of this id already, its own options stay. */
+  /** Starts a run with the given options. An existing run with this ID keeps its original options. */
   <I, O extends @Nullable Object> WorkflowHandle<O> start(
       WorkflowType<I, O> type, String id, I input, StartOptions options);
 
-  /** Starts a run by the name of its type, in the newest version; input and result are JSON. */
+  /** Starts a run of the newest version of the named workflow type. The input and result are JSON. */
   default WorkflowHandle<String> start(String type, String id, String inputJson) {
     return start(type, id, inputJson, StartOptions.DEFAULT);
   }
 
-  /** Starts a run by the name of its type, in the newest version, with options; input and result are JSON. */
+  /**
+   * Starts a run of the newest version of the named workflow type, with the given options. The input and result are
+   * JSON.
+   */
   WorkflowHandle<String> start(String type, String id, String inputJson, StartOptions options);
 
   /**
-   * Starts a run of a workflow class. Arguments are checked against the entry method before anything is sent.
+   * Starts a run of a workflow class. The arguments are checked against the entry method before the request is sent.
    *
-   * @param workflow a class with {@link io.raftoral.workflow.annotation.DistributedWorkflow}
-   * @param input what its entry method takes
-   * @throws ConfigurationException if it takes something else, or the class is no workflow
+   * @param workflow a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}
+   * @param input the arguments of its entry method
+   * @throws ConfigurationException if the arguments do not match, or the class is not a workflow
    */
   default <W> WorkflowRun<W> start(Class<W> workflow, String id, @Nullable Object... input) {
     return Providers.annotated().start(this, workflow, id, input);
   }
 
-  /** Starts a run of a workflow class by its entry method, such as {@code Checkout::run}: the compiler checks the types. */
+  /**
+   * Starts a run from a reference to a workflow's entry method, such as {@code Checkout::run}. The compiler checks the
+   * input and result types.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, R extends @Nullable Object> TypedRun<W, R> start(Entry.None<W, R> entry, String id) {
     return Providers.annotated().start(this, entry, id);
   }
 
-  /** Starts a run by an entry method with one parameter; see {@link #start(Entry.None, String)}. */
+  /** Starts a run from an entry method with one parameter; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> TypedRun<W, R> start(
       Entry.One<W, A, R> entry, String id, A input) {
     return Providers.annotated().start(this, entry, id, input);
   }
 
-  /** Starts a run by an entry method with two parameters; see {@link #start(Entry.None, String)}. */
+  /** Starts a run from an entry method with two parameters; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> TypedRun<W, R> start(
       Entry.Two<W, A, B, R> entry, String id, A first, B second) {
     return Providers.annotated().start(this, entry, id, first, second);
   }
 
-  /** Starts a run by an entry method with three parameters; see {@link #start(Entry.None, String)}. */
+  /** Starts a run from an entry method with three parameters; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <
           W,
@@ -98,33 +105,27 @@ public interface RaftoralClient extends AutoCloseable {
     return Providers.annotated().start(this, entry, id, first, second, third);
   }
 
-  /** Starts a run by an entry method that returns nothing; see {@link #start(Entry.None, String)}. */
+  /** Starts a run from a void entry method with no parameters; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W> TypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
     return Providers.annotated().start(this, entry, id);
   }
 
-  /**
-   * Starts a run by an entry method with one parameter that returns nothing; see {@link #start(Entry.None, String)}.
-   */
+  /** Starts a run from a void entry method with one parameter; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object> TypedRun<W, @Nullable Void> start(
       Entry.OneVoid<W, A> entry, String id, A input) {
     return Providers.annotated().start(this, entry, id, input);
   }
 
-  /**
-   * Starts a run by an entry method with two parameters that returns nothing; see {@link #start(Entry.None, String)}.
-   */
+  /** Starts a run from a void entry method with two parameters; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object> TypedRun<W, @Nullable Void> start(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return Providers.annotated().start(this, entry, id, first, second);
   }
 
-  /**
-   * Starts a run by an entry method with three parameters that returns nothing; see {@link #start(Entry.None, String)}.
-   */
+  /** Starts a run from a void entry method with three parameters; see {@link #start(Entry.None, String)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       TypedRun<W, @Nullable Void> start(Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
@@ -132,194 +133,212 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * A client whose starts have these options: {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run,
-   * id)}. Starts that are given options keep those. Both clients share their connections; closing
-   * one closes both.
+   * Returns a client that applies the given options to every start that has no explicit options. Example:
+   * {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run, id)}. The two clients share
+   * connections, so closing either closes both.
    */
   default RaftoralClient with(StartOptions options) {
     throw new UnsupportedOperationException("this client cannot be given options for all starts, such as " + options);
   }
 
   /**
-   * A client for JSON that people or other programs write: a field that the workflow's type does not have is refused with {@link
-   * RefusedException.Code#BAD_REQUEST} instead of being ignored. Both clients share their connections; closing one closes both.
+   * Returns a client that refuses unknown JSON fields with {@link RefusedException.Code#BAD_REQUEST} instead of
+   * ignoring them. Use it for JSON written by people or other programs. The two clients share connections, so closing
+   * either closes both.
    */
   default RaftoralClient strict() {
     throw new UnsupportedOperationException("this client cannot ask for fields to be checked");
   }
 
   /**
-   * A client for what is meant for one run alone, such as the one that a person has looked at: signals, updates, cancellations,
-   * terminations and restarts are refused with {@link RefusedException.Code#RUN_ENDED} if its id was restarted or started anew
-   * since. A run that continued as a new one counts as the same, but for restarts from a position, which is one of its own journal.
-   * While a member of the cluster runs an older release, they are all refused. Both clients share their connections; closing one
-   * closes both.
+   * Returns a client whose requests apply only to one specific run, such as the run that an operator has just
+   * inspected. Signals, updates, cancellations, terminations and restarts are refused with
+   * {@link RefusedException.Code#RUN_ENDED} if the workflow ID has since been restarted or reused. A continue-as-new
+   * successor counts as the same run, except for a restart from a position, because positions belong to one journal.
    *
-   * @param run its number, {@link RunSummary#run}
+   * <p>All these requests are refused while a cluster member runs an older release. The two clients share connections,
+   * so closing either closes both.
+   *
+   * @param run the run number; see {@link RunSummary#run}
    */
   default RaftoralClient forRun(long run) {
     throw new UnsupportedOperationException("this client cannot tell run " + run + " from others of its id");
   }
 
   /**
-   * A client that acts for somebody, such as the person who has pressed a button. What he does to runs is kept with them under his
-   * name, {@link RunDescription#actions}. The cluster takes the name for what the client says it is. Both clients share their
-   * connections; closing one closes both.
+   * Returns a client that attributes its operations on runs to the named user. They are recorded under that name in
+   * {@link RunDescription#actions}. The cluster does not verify the name. The two clients share connections, so closing
+   * either closes both.
    *
-   * @param somebody at most 200 characters are kept
+   * @param somebody the user's name, truncated to 200 characters
    */
   default RaftoralClient actingFor(String somebody) {
     throw new UnsupportedOperationException("this client cannot say that it acts for " + somebody);
   }
 
-  /** A handle on a run of a workflow class that was started before. Does not check that there is one. */
+  /** Returns a handle to an existing run of a workflow class, without checking that the run exists. */
   default <W> WorkflowRun<W> find(Class<W> workflow, String id) {
     return Providers.annotated().find(this, workflow, id);
   }
 
   /**
-   * Signals a run. When this returns, the signal waits in the run's inbox, and no failure of a minority of nodes can lose it.
+   * Sends a signal to a run. When this method returns, the signal is committed to the run's inbox and survives the
+   * failure of any minority of nodes.
    *
-   * @param requestId of 1 to 256 bytes: the same one is delivered once, however often it is sent
+   * @param requestId the deduplication ID, 1 to 256 bytes; calls with the same ID deliver the signal only once
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} or {@code RUN_ENDED}
    */
   void signal(String id, String signal, String requestId, String json);
 
   /**
-   * Updates a run, and returns its answer as JSON.
+   * Sends an update to a run and returns the handler's result as JSON.
    *
-   * @throws UpdateFailedException if the workflow refused it, or its handler failed
-   * @throws RequestOutcomeUnknownException if there was no answer in time; the same request id waits for it again
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code RUN_ENDED} if the run ended without answering
+   * @throws UpdateFailedException if the workflow rejected the update or its handler failed
+   * @throws RequestOutcomeUnknownException if no response arrived in time; retry with the same request ID to wait for
+   *     it again
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code RUN_ENDED} if the run ended without
+   *     responding
    */
   String update(String id, String update, String requestId, String json);
 
   /**
-   * Queries a run, with argument and answer as JSON. The answer comes from committed state, at least as new as everything
-   * acknowledged before the call.
+   * Queries a run, with the argument and result as JSON. The result is computed from committed state that includes
+   * everything acknowledged before the call.
    *
-   * @param query one of the type's queries, or the name of a replicated variable
+   * @param query the name of a query handler or of a replicated variable
    */
   String query(String id, String query, String json);
 
-  /** Cancels a run: its code gets an exception where it waits, and may compensate. Returns when the request is committed. */
+  /**
+   * Requests cancellation of a run and returns once the request is committed. The workflow code receives a
+   * {@link WorkflowCancelledException} where it is waiting, and can compensate.
+   */
   void cancel(String id, String reason);
 
-  /** Ends a run at once, without its code. */
+  /** Terminates a run immediately, without executing any more workflow code. */
   void terminate(String id, String reason);
 
   /**
-   * Cancels a run, as {@link #cancel(String, String)} does; once, however often it is sent with this request id: a run that has
-   * followed the cancelled one under its id is left alone.
+   * Requests cancellation of a run idempotently; see {@link #cancel(String, String)}. Repeating the call with the same
+   * request ID does not cancel a later run with the same workflow ID.
    */
   default void cancel(String id, String reason, String requestId) {
     throw new UnsupportedOperationException("this client cannot repeat the cancellation " + requestId + " of " + id + ": " + reason);
   }
 
-  /** Ends a run at once, as {@link #terminate(String, String)} does; once, however often it is sent with this request id. */
+  /** Terminates a run immediately, deduplicating by request ID; see {@link #terminate(String, String)}. */
   default void terminate(String id, String reason, String requestId) {
     throw new UnsupportedOperationException("this client cannot repeat the termination " + requestId + " of " + id + ": " + reason);
   }
 
   /**
-   * Restarts a workflow from a position of its journal, as a new run of the same id; for operators. The old run ends if it is
-   * open. What was recorded up to the position is kept, and not done again; signals that were received later are delivered
-   * again. The new run keeps the headers and the queue of the start, and gets its full timeout again.
+   * Restarts a workflow from a journal position, as a new run with the same ID. This is an operator action, which ends
+   * the old run if it is still open. Operations recorded up to the position are kept and not executed again. Signals
+   * received after it are redelivered. The new run keeps the original headers and queue, and gets its full timeout
+   * again.
    *
-   * @param position the last one of the main branch that is kept, as {@link #history} shows it; 0 to begin anew
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} for a position that is not there or
-   *     at which branches run
+   * @param position the last position of the main branch to keep, as shown by {@link #history}; 0 restarts from the
+   *     beginning
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} if the position does not exist
+   *     or parallel branches are active at that position
    */
   void restart(String id, long position);
 
-  /** Restarts a workflow, as {@link #restart(String, long)} does; once, however often it is sent with this request id. */
+  /** Restarts a workflow from a journal position, deduplicating by request ID; see {@link #restart(String, long)}. */
   default void restart(String id, long position, String requestId) {
     throw new UnsupportedOperationException("this client cannot repeat the restart " + requestId + " of " + id);
   }
 
   /**
-   * Restarts a workflow, as {@link #restart(String, long)} does, and says what becomes of the signals that it received after the
-   * position; once, however often it is sent with this request id.
+   * Restarts a workflow from a journal position, choosing whether later signals are redelivered or dropped. Calls are
+   * deduplicated by request ID. See {@link #restart(String, long)}.
    */
   default void restart(String id, long position, LaterSignals later, String requestId) {
     throw new UnsupportedOperationException("this client cannot choose the signals for the restart " + requestId + " of " + id);
   }
 
   /**
-   * From where to {@link #restart(String, long) restart} a run that is to do again what failed last: the position before that
-   * side effect, all its attempts included. If none has failed, everything is kept.
+   * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order to retry its last
+   * failed side effect. This is the position before that side effect's first attempt. If no side effect failed, the
+   * position keeps the whole journal.
    */
   default long restartPoint(String id) {
     return RestartPoint.of(history(id));
   }
 
-  /** The {@link #restartPoint(String)} of one run of an id. */
+  /**
+   * Returns the {@linkplain #restartPoint(String) restart point} of the run with the given workflow ID and run number.
+   */
   default long restartPoint(String id, long run) {
     return RestartPoint.of(history(id, run));
   }
 
-  /** A handle on a run that was started before. Does not check that there is one. */
+  /** Returns a handle to an existing run, without checking that the run exists. */
   <O extends @Nullable Object> WorkflowHandle<O> handle(String id, Class<O> resultClass);
 
-  /** A handle on a run that was started before, with the result as JSON. Does not check that there is one. */
+  /** Returns a handle to an existing run that provides the result as JSON. Does not check that the run exists. */
   WorkflowHandle<String> handle(String id);
 
-  /** A handle on a run that was started before, whose result is of a type with arguments. */
+  /** Returns a handle to an existing run with a generic result type. */
   default <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result) {
     throw new UnsupportedOperationException("this client knows classes alone, and not " + result);
   }
 
   /**
-   * Describes a run, at least as new as everything acknowledged before the call.
+   * Returns a run's status and details, reflecting everything acknowledged before the call.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this id
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID
    */
   RunDescription describe(String id);
 
   /**
-   * Describes one run of an id, such as one that has continued as a new run; {@link RunFilter#withWorkflowId} lists them.
+   * Returns the status and details of a specific run of a workflow ID, such as one that has continued as new. Use
+   * {@link RunFilter#withWorkflowId} to list the runs of an ID.
    *
-   * @param run its number, {@link RunSummary#run}
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the id has no such run, or it is not kept any more
+   * @param run the run number; see {@link RunSummary#run}
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no longer retained
    */
   default RunDescription describe(String id, long run) {
     throw new UnsupportedOperationException("this client knows only the newest run of " + id + ", and not " + run);
   }
 
   /**
-   * Lists a page of runs, at least as new as everything acknowledged before the call. It is full unless the list is over;
-   * where few of very many runs match, the search ends after half the client's timeout with what was found, and {@link
-   * RunPage#nextPageToken} says where to go on.
+   * Returns a page of the runs that match a filter, reflecting everything acknowledged before the call. Normally only
+   * the last page is partial. If few of very many runs match, the scan stops after half the client's timeout and
+   * returns the matches so far; continue with {@link RunPage#nextPageToken}.
    */
   RunPage list(RunFilter filter);
 
   /**
-   * Finds a page of runs by the asked node's index: quick with millions of runs, in any order, and told how many there are. The
-   * node builds the index in the background when it is asked for the first time, and needs some 80 bytes of memory for each run.
-   * Conditions on variables, and on runs that are stuck, take a look at one run after the other: such a search ends after a
-   * second with what was found.
+   * Searches the serving node's index and returns a page of runs with the total match count. The index supports sorting
+   * and stays fast with millions of runs. The node builds it in the background on first use, with about 80 bytes of
+   * memory per run. Conditions on variables or stuck runs require a scan, which stops after one second and returns the
+   * matches so far.
    */
   default RunMatches search(RunSearch search) {
     throw new UnsupportedOperationException("this client cannot search for " + search);
   }
 
-  /** The workflow types of the asked node, in the order of their names, and what their runs can be sent. */
+  /**
+   * Returns the workflow types registered on the serving node, sorted by name, with the messages that their runs
+   * accept.
+   */
   default List<TypeDescription> types() {
     throw new UnsupportedOperationException("this client cannot ask for workflow types");
   }
 
   /**
-   * Counts runs, and what has happened lately, on the asked node; uses the same index as {@link #search}.
+   * Returns run counts and recent activity from the serving node, using the same index as {@link #search}.
    *
-   * @param seconds how far back, at most {@value RunStatistics#MAX_SECONDS}
+   * @param seconds the length of the period to report, at most {@value RunStatistics#MAX_SECONDS}
    */
   default RunStatistics statistics(int seconds) {
     throw new UnsupportedOperationException("this client cannot count what happened in " + seconds + " seconds");
   }
 
   /**
-   * Streams all runs that pass the filter, and requests further pages as it is read. A run that starts or ends meanwhile may be
-   * missing.
+   * Streams all runs that match a filter, fetching pages lazily. A run that starts or ends during iteration may be
+   * omitted.
    */
   default Stream<RunSummary> stream(RunFilter filter) {
     return Pages.contents(
@@ -327,16 +346,17 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * A page of a run's journal, at least as new as everything acknowledged before the call.
+   * Returns a page of a run's journal, reflecting everything acknowledged before the call.
    *
-   * @param pageToken {@link HistoryPage#nextPageToken} of the last page; empty for the beginning of the run that the id
-   *     stands for, {@code "17."} for that of run 17
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this id
+   * @param pageToken the previous page's {@link HistoryPage#nextPageToken}, empty for the first page of the ID's
+   *     current run, or a run number and a dot, such as {@code "17."}, for the first page of that run
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID
    */
   HistoryPage history(String id, String pageToken);
 
   /**
-   * The same with at most {@code limit} entries, which costs the node less. Nodes of release 0.2.0 and older give whole pages.
+   * Returns a page of a run's journal with at most {@code limit} entries, which is cheaper for the node. Nodes running
+   * release 0.2.0 or older return full pages.
    *
    * @param limit 1 to {@value HistoryPage#MAX_PAGE_SIZE}
    */
@@ -345,87 +365,89 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Streams a run's whole journal, and requests further pages as it is read.
+   * Streams a run's entire journal, fetching pages lazily.
    *
-   * @throws RefusedException when the stream is read, with code {@code UNKNOWN_WORKFLOW} if no run has this id
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID; thrown when the stream is
+   *     consumed
    */
   default Stream<HistoryEntry> history(String id) {
     return Pages.contents("", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
   }
 
-  /** Streams the whole journal of one run of an id, such as one that has continued as a new run. */
+  /** Streams the entire journal of a specific run of a workflow ID, such as one that has continued as new. */
   default Stream<HistoryEntry> history(String id, long run) {
     return Pages.contents(run + ".", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
   }
 
   /**
-   * Shows a run's replica on every node, and what blocks it there. Nodes that do not answer are listed as such.
+   * Returns the state of a run's replica on every node, including what blocks it. Unresponsive nodes are marked as
+   * such.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no node that answers has heard of it
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no responding node knows the run
    */
   List<RunReplica> replicas(String id);
 
   /**
-   * Shows the threads that work for a run on the node where it is active, and where each is: for a side effect that does not end.
-   * None if the run waits for something.
+   * Returns the stack traces of a run's threads on its owner, for example to diagnose a hanging side effect. The list
+   * is empty if the run is only waiting.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no node that answers has heard of it
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no responding node knows the run
    */
   default List<RunThread> threads(String id) {
     throw new UnsupportedOperationException("this client cannot show the threads of " + id);
   }
 
   /**
-   * Rebuilds the blocked replicas of a run from the journal, on every node; for operators who have removed the cause. A replica
-   * that diverges again is blocked again. This also releases a quarantined run on every node that is up.
+   * Replays a run's blocked replicas from the journal, on every node. Operators call this after fixing the cause. A
+   * replica that diverges again is blocked again. This also releases a quarantined run on every node that is up.
    *
-   * @return the replicas afterwards
+   * @return the state of the replicas afterwards
    */
   List<RunReplica> retry(String id);
 
   /**
-   * Makes nodes on which a run is blocked leave its code alone until they have to run it actively; for operators. They keep its
-   * journal.
+   * Stops executing a run's code on the nodes where it is blocked, until they become its owner. This is an operator
+   * action. The nodes still store the run's journal.
    *
-   * @return the replicas afterwards
+   * @return the state of the replicas afterwards
    */
   List<RunReplica> skip(String id);
 
-  /** Rebuilds the blocked replica of a run on one node; see {@link #retry(String)}. */
+  /** Replays a run's blocked replica on one node; see {@link #retry(String)}. */
   default List<RunReplica> retry(String id, String node) {
     throw new UnsupportedOperationException("this client cannot rebuild the replica of " + id + " on " + node + " alone");
   }
 
-  /** Makes one node on which a run is blocked leave its code alone; see {@link #skip(String)}. */
+  /** Stops executing a blocked run's code on one node; see {@link #skip(String)}. */
   default List<RunReplica> skip(String id, String node) {
     throw new UnsupportedOperationException("this client cannot make " + node + " alone leave " + id + " out");
   }
 
-  /** Creates and manages schedules, which start runs again and again. */
+  /** Returns the API for managing schedules, which start runs on a recurring basis. */
   Schedules schedules();
 
-  /** Creates and manages queues, in which runs wait for their turn. */
+  /** Returns the API for managing queues, which limit concurrency and start rates. */
   default Queues queues() {
     throw new UnsupportedOperationException("this client knows no queues");
   }
 
   /**
-   * Takes a backup of the running cluster, with everything acknowledged before the call. The nodes go on meanwhile. {@link
-   * NodeBuilder#restore} makes a new cluster of it.
+   * Writes an online backup of the cluster that contains everything acknowledged before the call. The nodes keep
+   * running. Use {@link NodeBuilder#restore} to create a new cluster from it.
    *
-   * @param file must not exist, and appears when the backup is complete and durable
-   * @param stale whether to take the state of one node, if no majority is left to say what is newest
+   * @param file the destination, which must not exist; it appears only once the backup is complete and durable
+   * @param stale whether to accept one node's possibly stale state if no majority is available
    * @throws ConfigurationException if the file cannot be written
-   * @throws RefusedException if no node can give a backup
+   * @throws RefusedException if no node can provide a backup
    */
   Backup backup(Path file, boolean stale);
 
   /**
-   * Adds a node to the cluster, which is then started with {@link NodeBuilder#join} and votes as soon as it has caught up.
-   * Adding a member again does nothing.
+   * Adds a node to the cluster. Then start the node with {@link NodeBuilder#join}; it becomes a voter once it has
+   * caught up. Adding an existing member again has no effect.
    *
-   * @param name not used before by another node
-   * @param address {@code host:port} at which the others reach it
+   * @param name a name that no other node has ever used
+   * @param address the {@code host:port} at which the other nodes reach it
    * @throws RefusedException with code {@code BAD_REQUEST} if the name or address is taken
    */
   default void addNode(String name, String address) {
@@ -433,30 +455,31 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Adds a node to the cluster, with or without a vote; see {@link #addNode(String, String)}.
+   * Adds a node to the cluster as a voter or a learner; see {@link #addNode(String, String)}.
    *
-   * @param vote false for a node that only follows, until {@link #promoteNode}
+   * @param vote false to add a learner, which replicates but does not vote until {@link #promoteNode} is called
    */
   void addNode(String name, String address, boolean vote);
 
-  /** Gives a learner its vote. Waits until it has caught up, for at most the client's timeout. */
+  /** Promotes a learner to a voter. Waits up to the client's timeout for it to catch up. */
   void promoteNode(String name);
 
   /**
-   * Removes a node from the cluster for ever; it may be dead. Stop it afterwards: its data directory is of no further use. The
-   * leader hands over before it removes itself. Removing a node again does nothing.
+   * Permanently removes a node from the cluster, even if it is down. Stop the node afterwards; its data directory
+   * cannot be reused. A leader transfers leadership before removing itself. Removing a node again has no effect.
    *
-   * @throws RefusedException if the remaining nodes would have no majority, because too many of them do not answer
+   * @throws RefusedException if too many of the remaining nodes are unresponsive to form a majority
    */
   void removeNode(String name);
 
-  /** The status of every node, as it sees itself. Nodes that do not answer are listed as such. */
+  /** Returns the status that each node reports for itself. Unresponsive nodes are marked as such. */
   ClusterStatus clusterStatus();
 
   /**
-   * The status of every node, for displays that ask often.
+   * Returns the status of every node, optionally skipping state digests so that it can be polled frequently.
    *
-   * @param digests whether each node computes a digest of its state, for which it reads all of it; if not, the last one is told
+   * @param digests whether each node reads its entire state to compute a fresh digest; if false, the last digest is
+   *     reported
    */
   default ClusterStatus clusterStatus(boolean digests) {
     return clusterStatus();

@@ -9,20 +9,21 @@ import java.util.List;
 import java.util.ListIterator;
 
 /**
- * A list in a workflow class whose every change is a checkpoint. Make it a final field, without {@code @Replicated}: {@code
- * private final ReplicatedList<Item> items = new ReplicatedList<>("items");}.
+ * A list for workflow classes that records every modification as a checkpoint. Declare it as a final field without
+ * {@code @Replicated}: {@code private final ReplicatedList<Item> items = new ReplicatedList<>("items");}.
  *
- * <p>A checkpoint holds the whole list, so it is for lists of tens of elements, not thousands. Elements must not be changed
- * in place, and have to survive JSON. To be used on the workflow's own thread; outside a run it is an ordinary list.
+ * <p>Each checkpoint contains the whole list, so it suits tens of elements, not thousands. Elements must not be mutated
+ * in place and must survive a JSON round trip. Use the list only on the workflow's own thread. Outside a run it behaves
+ * as an ordinary list.
  */
 public final class ReplicatedList<E> extends AbstractList<E> {
   private final String name;
   private List<E> elements = List.of();
 
   /**
-   * An empty list.
+   * Creates an empty list.
    *
-   * @param name the variable's name in the journal, unique in the workflow
+   * @param name the variable name in the journal, unique within the workflow
    */
   public ReplicatedList(String name) {
     this.name = name;
@@ -32,7 +33,7 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     }
   }
 
-  /** The variable's name in the journal. */
+  /** Returns the variable name in the journal. */
   public String name() {
     return name;
   }
@@ -101,7 +102,7 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     }
   }
 
-  /** As the present thread sees them: a branch sees what there was when it began. */
+  /** Returns the elements visible to the current thread. A branch sees them as they were when it started. */
   private List<E> elements() {
     return InheritedVariables.valueOf(name, elements);
   }

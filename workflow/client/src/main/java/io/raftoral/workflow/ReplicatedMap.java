@@ -11,22 +11,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map in a workflow class whose every change is a checkpoint; its entries are in the order in which their keys were put
- * there first. Make it a final field, without {@code @Replicated}: {@code private final ReplicatedMap<String, Integer> stock
- * = new ReplicatedMap<>("stock");}.
+ * An insertion-ordered map for workflow classes that records every modification as a checkpoint. Declare it as a final
+ * field without {@code @Replicated}: {@code private final ReplicatedMap<String, Integer> stock = new
+ * ReplicatedMap<>("stock");}.
  *
- * <p>A checkpoint holds the whole map, so it is for tens of entries, not thousands. Values must not be changed in place;
- * keys and values have to survive JSON. To be used on the workflow's own thread; outside a run it is an ordinary map.
- * Entries and iterators cannot change it.
+ * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands. Values must not be mutated in
+ * place, and keys and values must survive a JSON round trip. Entries and iterators are read-only. Use the map only on
+ * the workflow's own thread. Outside a run it behaves as an ordinary map.
  */
 public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   private final String name;
   private Map<K, V> entries = new LinkedHashMap<>();
 
   /**
-   * An empty map.
+   * Creates an empty map.
    *
-   * @param name the variable's name in the journal, unique in the workflow
+   * @param name the variable name in the journal, unique within the workflow
    */
   public ReplicatedMap(String name) {
     this.name = name;
@@ -36,7 +36,7 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     }
   }
 
-  /** The variable's name in the journal. */
+  /** Returns the variable name in the journal. */
   public String name() {
     return name;
   }
@@ -104,7 +104,7 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     };
   }
 
-  /** As the present thread sees them: a branch sees what there was when it began. */
+  /** Returns the entries visible to the current thread. A branch sees them as they were when it started. */
   private Map<K, V> entries() {
     return InheritedVariables.valueOf(name, entries);
   }

@@ -4,23 +4,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A variable of a workflow whose assignments are replicated: after a failover the next node has it with the value it
- * had. Values must not be changed in place; assign a new one.
+ * A workflow variable whose assignments are replicated, so its value survives failover. Do not mutate the value in
+ * place; assign a new one.
  */
 public interface ReplicatedVar<T extends @Nullable Object> {
-  /** The variable's name. */
+  /** Returns the variable's name. */
   String name();
 
-  /** The value last assigned. Costs nothing. */
+  /** Returns the current value. This is a local read that records nothing. */
   T get();
 
   /**
-   * Assigns a value. Every replica computes it, and compares it with the journal. The thread does not wait for the commit.
+   * Assigns a value without waiting for it to be committed. Every replica computes the value and compares it with the
+   * journal.
    *
-   * @throws LimitExceededException if the value's JSON is larger than a payload may be
+   * @throws LimitExceededException if the value's JSON exceeds the maximum payload size
    */
   void set(T value);
 
-  /** Applies {@code change} to the present value, assigns the result, and returns it. */
+  /** Applies {@code change} to the current value, then assigns and returns the result. */
   T update(UnaryOperator<T> change);
 }

@@ -1,19 +1,22 @@
 package io.raftoral.workflow;
 
 /**
- * Bounds of what workflows may use. Exceeding one is an exception at the call that does.
- * Ranges are checked where a node is configured.
+ * Resource limits for workflows. A call that would exceed a limit throws an exception. The ranges are validated when a
+ * node is configured.
  *
- * @param maxPayloadBytes of one input, value or result as JSON
- * @param maxJournal positions of one run's journal
- * @param maxOpenRuns runs that have not ended; beyond it, starts are refused as overload
- * @param maxOutstandingStarts starts that were proposed on this node and not yet applied
+ * @param maxPayloadBytes the maximum JSON size of one input, value or result
+ * @param maxJournal the maximum number of positions in one run's journal
+ * @param maxOpenRuns the maximum number of open runs; further starts are refused as overloaded
+ * @param maxOutstandingStarts the maximum number of starts proposed on this node but not yet applied
  * @param maxRunMemoryBytes the heap budget for runs on this node; see {@link NodeBuilder#maxRunMemoryBytes}
  * @param maxIndexBytes the heap budget for the search index; see {@link NodeBuilder#maxIndexBytes}
  */
 public record RunLimits(
     int maxPayloadBytes, int maxJournal, int maxOpenRuns, int maxOutstandingStarts, long maxRunMemoryBytes, long maxIndexBytes) {
-  /** 1 MiB, 50 000 positions, 1 000 000 open runs, 10 000 outstanding starts, and the default heap budgets. */
+  /**
+   * The default limits: 1 MiB per payload, 50,000 journal positions, 1,000,000 open runs, 10,000 outstanding starts and
+   * the default heap budgets.
+   */
   public static final RunLimits DEFAULT = new RunLimits(1 << 20, 50_000, 1_000_000, 10_000);
 
   /** Creates limits with the default budgets: a quarter of the maximum heap for runs, and an eighth for the search index. */
@@ -21,22 +24,22 @@ public record RunLimits(
     this(maxPayloadBytes, maxJournal, maxOpenRuns, maxOutstandingStarts, Runtime.getRuntime().maxMemory() / 4, Runtime.getRuntime().maxMemory() / 8);
   }
 
-  /** The same with another limit of payloads. */
+  /** Returns a copy with the given maximum payload size, in bytes. */
   public RunLimits withMaxPayloadBytes(int changed) {
     return new RunLimits(changed, maxJournal, maxOpenRuns, maxOutstandingStarts, maxRunMemoryBytes, maxIndexBytes);
   }
 
-  /** The same with another limit of journals. */
+  /** Returns a copy with the given maximum number of journal positions. */
   public RunLimits withMaxJournal(int changed) {
     return new RunLimits(maxPayloadBytes, changed, maxOpenRuns, maxOutstandingStarts, maxRunMemoryBytes, maxIndexBytes);
   }
 
-  /** The same with another limit of open runs. */
+  /** Returns a copy with the given maximum number of open runs. */
   public RunLimits withMaxOpenRuns(int changed) {
     return new RunLimits(maxPayloadBytes, maxJournal, changed, maxOutstandingStarts, maxRunMemoryBytes, maxIndexBytes);
   }
 
-  /** The same with another limit of starts under way. */
+  /** Returns a copy with the given maximum number of starts in flight. */
   public RunLimits withMaxOutstandingStarts(int changed) {
     return new RunLimits(maxPayloadBytes, maxJournal, maxOpenRuns, changed, maxRunMemoryBytes, maxIndexBytes);
   }

@@ -2,22 +2,22 @@ package io.raftoral.workflow;
 
 /** The status of a run. */
 public enum RunStatus {
-  /** It has not ended. */
+  /** The run has not ended. */
   RUNNING,
-  /** Its code returned a result. */
+  /** The workflow code returned a result. */
   COMPLETED,
-  /** Its code threw an exception. */
+  /** The workflow code threw an exception. */
   FAILED,
-  /** It was cancelled, and its code let that end it. */
+  /** The run was cancelled, and the workflow code let the cancellation propagate. */
   CANCELLED,
-  /** It was ended without its code. */
+  /** The run was terminated without executing any more workflow code. */
   TERMINATED,
-  /** It took longer than its timeout. */
+  /** The run exceeded its timeout. */
   TIMED_OUT,
-  /** It continued as another run of the same id. */
+  /** The run continued as a new run with the same workflow ID. */
   CONTINUED_AS_NEW;
 
-  /** Whether the run has ended. */
+  /** Returns whether this is a final status. */
   public boolean ended() {
     return this != RUNNING;
   }

@@ -2,24 +2,25 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Registers how to undo the steps of a workflow; see {@link WorkflowContext#saga}. */
+/** Registers the compensations that undo a saga's steps if it fails; see {@link WorkflowContext#saga}. */
 public interface Saga {
   /**
-   * Registers how to undo a step. Call it right before the step, because a step whose outcome is unknown has to be undone as
-   * well; compensations must therefore tolerate a step that never happened.
+   * Registers the compensation for a step. Call this immediately before the step, because a step with an unknown
+   * outcome must also be undone. A compensation must therefore tolerate a step that never happened.
    *
-   * @param compensation runs if the saga fails or is cancelled, after those that were registered later; usually calls a
+   * @param compensation runs if the saga fails or is cancelled, in reverse order of registration; it usually calls a
    *     side effect
    */
   void compensateWith(Compensation compensation);
 
-  /** How to undo one step of a saga. */
+  /** An action that undoes one step of a saga. */
   @FunctionalInterface
   interface Compensation {
     /**
      * Undoes the step.
      *
-     * @throws Exception is added to the exception of the saga; the other steps are undone nevertheless
+     * @throws Exception if the compensation fails; the exception is added to the saga's, and the remaining
+     *     compensations still run
      */
     void run() throws Exception;
   }
@@ -27,12 +28,12 @@ public interface Saga {
   /**
    * The steps of a saga.
    *
-   * @param <T> what they return
-   * @param <E> what they throw
+   * @param <T> the result type
+   * @param <E> the type of exception that the steps throw
    */
   @FunctionalInterface
   interface Steps<T extends @Nullable Object, E extends Exception> {
-    /** Runs the steps, and registers with {@code saga} how to undo them. */
+    /** Executes the steps, registering their compensations with {@code saga}. */
     T run(Saga saga) throws E;
   }
 }

@@ -6,19 +6,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a schedule treats overlapping runs and missed times.
+ * Options that determine how a schedule handles overlapping runs and missed times.
  *
- * @param overlap what it does if its previous run is still open
- * @param catchUp how late a run may begin, if no majority of nodes was up at its time; times that were missed by more are
- *     skipped
- * @param headers of each run, by name; see {@link StartOptions#withHeader}
- * @param queue where each run waits until there is room for it; null if it begins at once
+ * @param overlap what to do at a due time if the previous run is still open
+ * @param catchUp the catch-up window: how late a run may start if no majority of nodes was available at its due time.
+ *     Times missed by more than this are skipped
+ * @param headers the headers of each run, by name; see {@link StartOptions#withHeader}
+ * @param queue the queue in which each run waits for a permit, or null for none
  */
 public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<String, String> headers, @Nullable QueueEntry queue) {
-  /** Skips due times while the previous run is open, and catches up on the last hour. */
+  /** The default options: skip due times while the previous run is open, with a catch-up window of one hour. */
   public static final ScheduleOptions DEFAULT = new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1));
 
-  /** Checks that {@code catchUp} is at least a second, and that there are not too many headers. */
+  /** Validates that {@code catchUp} is at least one second and that the headers are within their limits. */
   public ScheduleOptions {
     if (catchUp.compareTo(Duration.ofSeconds(1)) < 0) {
       throw new ConfigurationException("a schedule has to make up for at least a second, not " + catchUp);
@@ -26,30 +26,30 @@ public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<Strin
     headers = Headers.checked(headers);
   }
 
-  /** Options for runs that wait in no queue. */
+  /** Creates options without a queue. */
   public ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<String, String> headers) {
     this(overlap, catchUp, headers, null);
   }
 
-  /** Options without headers. */
+  /** Creates options without headers or a queue. */
   public ScheduleOptions(OverlapPolicy overlap, Duration catchUp) {
     this(overlap, catchUp, Map.of());
   }
 
-  /** Options with another {@code overlap}. */
+  /** Returns a copy with the given overlap policy. */
   public ScheduleOptions withOverlap(OverlapPolicy changed) {
     return new ScheduleOptions(changed, catchUp, headers, queue);
   }
 
-  /** Options with another {@code catchUp}. */
+  /** Returns a copy with the given catch-up window. */
   public ScheduleOptions withCatchUp(Duration changed) {
     return new ScheduleOptions(overlap, changed, headers, queue);
   }
 
   /**
-   * Options with one more header for each run, or another value for it; see {@link StartOptions#withHeader}.
+   * Returns a copy with the given header added or replaced for each run; see {@link StartOptions#withHeader}.
    *
-   * @throws ConfigurationException if there are too many
+   * @throws ConfigurationException if the headers exceed their limits
    */
   public ScheduleOptions withHeader(String name, String value) {
     Map<String, String> more = new TreeMap<>(headers);
@@ -57,23 +57,26 @@ public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<Strin
     return withHeaders(more);
   }
 
-  /** Options with these headers in place of all others. */
+  /** Returns a copy with all headers replaced by the given ones. */
   public ScheduleOptions withHeaders(Map<String, String> changed) {
     return new ScheduleOptions(overlap, catchUp, changed, queue);
   }
 
   /**
-   * Options with another {@code queue}. A queued run counts as open for the overlap policy. A due time is skipped if the queue is full,
-   * is draining or has been deleted.
+   * Returns a copy that makes each run wait in a queue for a permit. A queued run counts as open for the overlap
+   * policy. A due time is skipped if the queue is full, is draining or has been deleted.
    *
-   * @throws RefusedException from the call that uses it, with code {@code UNAVAILABLE}, while a member of the cluster runs an older release;
-   *     with code {@code UNKNOWN_WORKFLOW} if the queue does not exist
+   * @throws RefusedException from the call that uses these options: with code {@code UNAVAILABLE} while a cluster
+   *     member runs an older release, or {@code UNKNOWN_WORKFLOW} if the queue does not exist
    */
   public ScheduleOptions withQueue(QueueEntry changed) {
     return new ScheduleOptions(overlap, catchUp, headers, changed);
   }
 
-  /** Without headers as release 0.1.0 has it, since programs may keep it. */
+  /**
+   * Returns a string that omits unset headers and queue, to match the format of release 0.1.0 that programs may have
+   * stored.
+   */
   @Override
   public String toString() {
     String more = headers.isEmpty() ? "" : ", headers=" + headers;

@@ -7,18 +7,18 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import org.jspecify.annotations.Nullable;
 
-/** When a schedule starts runs. */
+/** Defines when a schedule starts runs: by a cron expression or at a fixed interval. */
 public sealed interface ScheduleTiming {
 
   /**
-   * By a cron expression of five fields (minute, hour, day of month, month, day of week), in the time of a zone.
+   * A timing defined by a five-field cron expression (minute, hour, day of month, month, day of week) in a time zone.
    *
-   * <p>When clocks change, what is due daily still runs once a day: all skipped times together give one run, at the end of the
-   * gap, and repeated times count once. Expressions with {@code *} or a step in the minute or the hour do not make up for
-   * skipped times, and those with {@code *} in the hour run in each hour that passes.
+   * <p>A daily schedule still runs once a day across daylight saving changes: all skipped times produce a single run at
+   * the end of the gap, and repeated times count once. Expressions with {@code *} or a step in the minute or hour field
+   * do not make up for skipped times. Those with {@code *} in the hour field run in every elapsed hour.
    *
-   * @param expression such as {@code 30 6 * * MON-FRI}
-   * @param zone name of a time zone, such as {@code Europe/Paris}; the leader has to know it
+   * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}
+   * @param zone a time zone ID that the leader's JVM knows, such as {@code Europe/Paris}
    */
   record Cron(String expression, String zone) implements ScheduleTiming {
     private ZoneId knownZone() {
@@ -39,9 +39,9 @@ public sealed interface ScheduleTiming {
   }
 
   /**
-   * Once a period, at multiples of it since 1970 (UTC): every hour is on the hour.
+   * A fixed interval aligned to the Unix epoch (UTC), so an hourly schedule is due on the hour.
    *
-   * @param period at least a second
+   * @param period the interval, at least one second
    */
   record Every(Duration period) implements ScheduleTiming {
     /** The shortest period: one second. */
@@ -61,9 +61,9 @@ public sealed interface ScheduleTiming {
   }
 
   /**
-   * The first time after another one, by the time zones that Java knows here; null if there is none.
+   * Returns the first due time after the given instant, or null if there is none. Uses this JVM's time zone rules.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression or its zone makes no sense
+   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression or time zone is invalid
    */
   default @Nullable Instant next(Instant after) {
     return switch (this) {
@@ -78,12 +78,12 @@ public sealed interface ScheduleTiming {
     };
   }
 
-  /** By a cron expression, in the time of a zone. */
+  /** Returns a timing defined by a cron expression in the given time zone; see {@link Cron}. */
   static ScheduleTiming cron(String expression, ZoneId zone) {
     return new Cron(expression, zone.getId());
   }
 
-  /** Once a period, at multiples of it since 1970 (UTC); at least a second. */
+  /** Returns a timing with a fixed interval of at least one second, aligned to the Unix epoch (UTC). */
   static ScheduleTiming every(Duration period) {
     return new Every(period);
   }

@@ -1,12 +1,15 @@
 package io.raftoral.workflow;
 
-/** What nodes do with those runs of a type for which another node acts. */
+/** Determines whether nodes other than a run's owner also execute its workflow code. */
 public enum Standby {
-  /** They run the code along with that node: failover takes no time, and divergence is found at once. */
+  /**
+   * Other nodes execute a shadow of each run, so failover needs no full replay and nondeterminism is detected
+   * immediately.
+   */
   HOT,
   /**
-   * They keep the journal only, and whoever takes a run over first goes through it from the beginning. For types with very many runs at a
-   * time, or with expensive code.
+   * Other nodes only store the journal, and a new owner replays the run from the beginning. Use this for types with
+   * very many concurrent runs or expensive code.
    */
   COLD
 }

@@ -7,18 +7,18 @@ import java.lang.reflect.TypeVariable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type with its arguments, which a class cannot name: {@code new TypeRef<List<Item>>() {}}. With {@code List.class}
- * alone, the elements come back from the journal or the network as maps, not as items.
+ * Captures a generic type that a class literal cannot express, as in {@code new TypeRef<List<Item>>() {}}. With just
+ * {@code List.class}, elements read from the journal or the network are deserialized as maps instead of items.
  *
- * @param <T> the type
+ * @param <T> the captured type
  */
 public abstract class TypeRef<T extends @Nullable Object> {
   private final Type type;
 
   /**
-   * Takes the type from the subclass's type argument.
+   * Captures the type argument of the subclass.
    *
-   * @throws ConfigurationException if there is none, or it contains a type variable
+   * @throws ConfigurationException if the type argument is missing or contains a type variable
    */
   protected TypeRef() {
     if (!(getClass().getGenericSuperclass() instanceof ParameterizedType generic)
@@ -48,18 +48,18 @@ public abstract class TypeRef<T extends @Nullable Object> {
     }
   }
 
-  /** A type that is known only at run time. The caller vouches for {@code T}. */
+  /** Returns a reference to a type that is known only at runtime. The caller must ensure that it matches {@code T}. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // says what the caller knows
   public static <T extends @Nullable Object> TypeRef<T> of(Type type) {
     return new Known<>(type);
   }
 
-  /** The type. */
+  /** Returns the captured type. */
   public final Type type() {
     return type;
   }
 
-  /** The type's class, without arguments. */
+  /** Returns the raw class of the captured type. */
   public final Class<?> rawClass() {
     return raw(type);
   }

@@ -3,24 +3,26 @@ package io.raftoral.workflow;
 import java.util.regex.Pattern;
 
 /**
- * Turns the values of workflows into what is stored, and back: encrypts them, above all. {@link AesGcm} is ready to use.
+ * Encodes workflow values for storage and decodes them again, typically to encrypt them. {@link AesGcm} is a ready-made
+ * implementation.
  *
- * <p>Nodes and clients of a cluster need the same one: {@link NodeBuilder#valueCodec}, {@link ClientOptions#withValueCodec}. It sees
- * JSON, and messages of exceptions. Workflow code, side effects and clients' methods have the values themselves. Called by many threads
- * at a time.
+ * <p>All nodes and clients of a cluster need the same codec; see {@link NodeBuilder#valueCodec} and
+ * {@link ClientOptions#withValueCodec}. It is applied to JSON values and exception messages. Workflow code, side
+ * effects and client methods work with decoded values. Implementations must be thread-safe.
  */
 public interface ValueCodec {
   /**
    * An encoded value.
    *
-   * @param key names what is needed to read it, for people too: 1 to 64 letters, digits, dots, dashes and underscores
-   * @param bytes not to be changed
+   * @param key a human-readable ID of the key needed to decode the value: 1 to 64 letters, digits, dots, dashes and
+   *     underscores
+   * @param bytes the encoded bytes, which must not be modified
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Encoded(String key, byte[] bytes) {
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
-    /** Checks the key. */
+    /** Validates the key ID. */
     public Encoded {
       if (!KEY.matcher(key).matches()) {
         throw new ConfigurationException(
@@ -30,8 +32,8 @@ public interface ValueCodec {
   }
 
   /**
-   * Whether new values are encoded. If not, they are stored as they are, and those that were encoded before can be read: so a cluster
-   * gets its codec node by node before the first value needs it.
+   * Returns whether new values are encoded. If false, new values are stored unencoded, but encoded values can still be
+   * read. This allows a codec to be rolled out to every node before any value needs it.
    */
   default boolean encodes() {
     return true;
@@ -45,15 +47,17 @@ public interface ValueCodec {
   Encoded encode(byte[] value);
 
   /**
-   * The opposite of {@link #encode}, on any node.
+   * Decodes a value that {@link #encode} produced on any node.
    *
-   * @throws PayloadException if that cannot be done, saying why and what to do. A workflow that needs the value waits until it can
+   * @throws PayloadException if decoding fails; the message should state the cause and the remedy. A workflow that
+   *     needs the value waits until it can be decoded
    */
   byte[] decode(Encoded value);
 
   /**
-   * A hash of a value that says nothing without the key. Equal values that are encoded with the same key have the same one: by it nodes
-   * recognise an input that is sent twice, without decoding it. Without it they decode both, and such starts take a little longer.
+   * Returns a keyed hash of a value, which reveals nothing without the key. Equal values encoded with the same key must
+   * have the same hash, so that nodes can recognize a repeated input without decoding it. If no hash is provided, nodes
+   * decode both inputs, and repeated starts take slightly longer.
    */
   default byte[] digest(byte[] value) {
     return new byte[0];

@@ -3,39 +3,40 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a verifier found out about an effect whose outcome was lost.
+ * A verifier's verdict on a side effect whose outcome was lost.
  *
- * @param <T> what the effect returns
+ * @param <T> the side effect's result type
  */
 public sealed interface Verified<T extends @Nullable Object> {
 
-  /** The effect happened, and returned this value. */
+  /** The side effect was performed and returned this value. */
   record Happened<T extends @Nullable Object>(T value) implements Verified<T> {}
 
-  /** The effect did not happen, and cannot happen any more. */
+  /** The side effect was not performed and can no longer be performed. */
   record RuledOut<T extends @Nullable Object>() implements Verified<T> {}
 
-  /** It is unknown whether the effect happened. */
+  /** It is unknown whether the side effect was performed. */
   record Unknown<T extends @Nullable Object>() implements Verified<T> {}
 
-  /** The effect happened, and returned this value. */
+  /** Returns the verdict that the side effect was performed and returned the given value. */
   static <T extends @Nullable Object> Verified<T> happened(T value) {
     return new Happened<>(value);
   }
 
   /**
-   * The effect did not happen, and cannot happen any more. It is retried if its retry policy has attempts left.
+   * Returns the verdict that the side effect was not performed and can no longer be performed. It is retried if its
+   * retry policy has attempts left.
    *
-   * <p>It is not enough that the target does not know the effect, since a request of the node that began it may still be on its
-   * way. Return this only if the target refuses such a request from now on, because it has seen {@link
-   * EffectContext#fencingToken()} or was told to refuse {@link EffectContext#idempotencyKey()}, or if happening twice is
-   * harmless.
+   * <p>It is not enough that the external service has no record of the call, because the original request may still be
+   * in flight. Return this verdict only if a duplicate is harmless, or if the service will reject that request from now
+   * on because it has seen {@link EffectContext#fencingToken()} or was told to reject
+   * {@link EffectContext#idempotencyKey()}.
    */
   static <T extends @Nullable Object> Verified<T> ruledOut() {
     return new RuledOut<>();
   }
 
-  /** It is unknown whether the effect happened. The workflow gets an {@link OutcomeUnknownException}. */
+  /** Returns the verdict that the outcome is unknown. The workflow receives an {@link OutcomeUnknownException}. */
   static <T extends @Nullable Object> Verified<T> unknown() {
     return new Unknown<>();
   }

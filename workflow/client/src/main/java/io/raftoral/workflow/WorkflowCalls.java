@@ -3,85 +3,78 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signals, queries and updates of a run of a workflow class, by references to the class's methods, so that the compiler checks
- * arguments and answers. Methods with several parameters are called by name and with a JSON array, through {@link
- * RaftoralClient#signal}, {@link RaftoralClient#query} and {@link RaftoralClient#update}.
+ * Sends signals, queries and updates to a run through method references, so that the compiler checks argument and
+ * result types. Handlers with more than three parameters must be called by name with a JSON array, through
+ * {@link RaftoralClient#signal}, {@link RaftoralClient#query} or {@link RaftoralClient#update}.
  *
- * @param <W> the class
+ * @param <W> the workflow class
  */
 public interface WorkflowCalls<W> {
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Signal}. When this returns, the signal waits in the run's
-   * inbox, and no failure of a minority of nodes can lose it.
+   * Sends a signal to a {@link io.raftoral.workflow.annotation.Signal} method. When this method returns, the signal is
+   * committed to the run's inbox and survives the failure of any minority of nodes.
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} or {@code RUN_ENDED}
-   * @throws ConfigurationException if the method is no signal
+   * @throws ConfigurationException if the method is not a signal handler
    */
   void signal(Entry.NoneVoid<W> signal);
 
-  /** Calls a method with {@link io.raftoral.workflow.annotation.Signal} that takes an argument. */
+  /** Sends a signal with one argument; see {@link #signal(Entry.NoneVoid)}. */
   <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, A argument);
 
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Signal}; once, however often it is sent with this request id.
+   * Sends a signal idempotently: calls with the same request ID deliver it only once.
    *
-   * @param requestId of 1 to 256 bytes, such as the id of the event that is passed on
+   * @param requestId the deduplication ID, 1 to 256 bytes, such as the ID of the event being forwarded
    */
   default void signal(Entry.NoneVoid<W> signal, String requestId) {
     throw new UnsupportedOperationException("this run cannot be sent a signal with request id " + requestId);
   }
 
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Signal} that takes an argument; once, however often it is sent with
-   * this request id.
+   * Sends a signal with one argument idempotently: calls with the same request ID deliver it only once.
    *
-   * @param requestId of 1 to 256 bytes, such as the id of the event that is passed on
+   * @param requestId the deduplication ID, 1 to 256 bytes, such as the ID of the event being forwarded
    */
   default <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, String requestId, A argument) {
     throw new UnsupportedOperationException("this run cannot be sent a signal with request id " + requestId);
   }
 
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Query}. The answer is at least as new as everything acknowledged
-   * before.
+   * Calls a {@link io.raftoral.workflow.annotation.Query} method and returns its result, which reflects everything
+   * acknowledged before the call.
    */
   <R extends @Nullable Object> R query(Entry.None<W, R> query);
 
-  /** Calls a method with {@link io.raftoral.workflow.annotation.Query} that takes an argument. */
+  /** Calls a query that takes one argument; see {@link #query(Entry.None)}. */
   <A extends @Nullable Object, R extends @Nullable Object> R query(Entry.One<W, A, R> query, A argument);
 
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Update}, and waits for what it returns.
+   * Calls an {@link io.raftoral.workflow.annotation.Update} method and waits for its result.
    *
-   * @throws UpdateFailedException if the workflow refused it, or the method threw
-   * @throws RequestOutcomeUnknownException if there was no answer in time
+   * @throws UpdateFailedException if the workflow rejected the update or the handler threw an exception
+   * @throws RequestOutcomeUnknownException if no response arrived in time
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   <R extends @Nullable Object> R update(Entry.None<W, R> update);
 
-  /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Update} that takes an argument, and waits for its
-   * answer.
-   */
+  /** Calls an update that takes one argument and waits for its result; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   <A extends @Nullable Object, R extends @Nullable Object> R update(Entry.One<W, A, R> update, A argument);
 
-  /** Calls a method with {@link io.raftoral.workflow.annotation.Update}, and waits until it has returned. */
+  /** Calls a void update and waits for it to complete; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   void update(Entry.NoneVoid<W> update);
 
-  /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Update} that takes an argument, and waits until it has
-   * returned.
-   */
+  /** Calls a void update that takes one argument and waits for it to complete; see {@link #update(Entry.None)}. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, A argument);
 
   /**
-   * Calls a method with {@link io.raftoral.workflow.annotation.Update}, and waits for what it returns. A repeated call with the
-   * same request id gets the same answer, and changes nothing.
+   * Calls an {@link io.raftoral.workflow.annotation.Update} method idempotently and waits for its result. Repeating the
+   * call with the same request ID returns the same result and changes nothing.
    *
-   * @param requestId of 1 to 256 bytes
+   * @param requestId the deduplication ID, 1 to 256 bytes
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <R extends @Nullable Object> R update(Entry.None<W, R> update, String requestId) {

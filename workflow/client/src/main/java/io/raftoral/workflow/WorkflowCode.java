@@ -3,18 +3,18 @@ package io.raftoral.workflow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow: plain, single-threaded, deterministic Java. Every replica runs it, so whatever it reads from the world
- * (time, randomness, services) has to come through the {@link WorkflowContext}.
+ * The code of a workflow: plain, single-threaded, deterministic Java. Every replica executes it, so time, randomness
+ * and external services must be accessed through the {@link WorkflowContext}.
  *
- * @param <I> the input
- * @param <O> the result
+ * @param <I> the input type
+ * @param <O> the result type
  */
 @FunctionalInterface
 public interface WorkflowCode<I, O extends @Nullable Object> {
   /**
-   * Runs from the beginning to the end, on every replica.
+   * Executes the workflow from start to finish and returns its result. Called on every replica.
    *
-   * @throws Exception fails the run, with the exception's type and message as its outcome
+   * @throws Exception to fail the run; the exception's type and message are recorded as its outcome
    */
   O run(WorkflowContext context, I input) throws Exception;
 }

@@ -4,8 +4,9 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps what a node runs, workflow code and attempts of side effects: for traces, metrics, and contexts of logs. Registered with
- * {@link NodeBuilder#interceptor}; the first one is the outermost. Nodes of a cluster may have different ones.
+ * Intercepts workflow code and side effect attempts, for example for tracing, metrics or logging context. Register
+ * interceptors with {@link NodeBuilder#interceptor}; the first is outermost. The nodes of a cluster may have different
+ * interceptors.
  *
  * <pre>{@code
  * final class EffectTimes implements WorkflowInterceptor {
@@ -21,35 +22,36 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>An interceptor cannot change what happens: what the code or the attempt returns or throws counts, whatever is made of it
- * here. An exception of the interceptor's own is logged. Called by many threads at a time.
+ * <p>An interceptor cannot change the outcome: the result or exception of the intercepted code is used, whatever the
+ * interceptor returns. Exceptions thrown by the interceptor itself are logged. Implementations must be thread-safe.
  */
 public interface WorkflowInterceptor {
   /**
-   * Wraps workflow code, on each thread that runs it: that of a run's main code, and those of its parallel branches.
+   * Intercepts workflow code on each thread that executes it: the run's main thread and those of its parallel branches.
    *
-   * <p>Every node runs the code: one actively, the others as a shadow, and each once more whenever it rebuilds the run. So
-   * nothing is counted, sent or written here unless {@link InterceptedRun#isLive()} says so. A context of the thread, such as
-   * an MDC, is right everywhere; workflow code logs on the active one alone. A run that sleeps for long gives its threads up, so
-   * the code may end with an {@link Error} of the engine, and be called again days later on another node.
+   * <p>The code is executed by the owner, by shadows on the other nodes, and again on every replay. Count, send or
+   * write something only if {@link InterceptedRun#isLive()} is true. Setting thread context such as an MDC is safe
+   * everywhere; workflow code logs only on the owner. A suspended run releases its threads, so the code may exit with
+   * an internal {@link Error} and be called again days later on another node.
    *
-   * <p>Durable operations are refused here: they would change the journals of open runs.
+   * <p>Durable operations are not allowed here, because they would change the journals of open runs.
    *
-   * @param code the workflow's; called in any case, and only once
-   * @return what {@code code} returned
-   * @throws Exception what {@code code} threw
+   * @param code the workflow code; it is executed exactly once, even if the interceptor does not call it
+   * @return the result of {@code code}
+   * @throws Exception the exception thrown by {@code code}
    */
   default <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code) throws Exception {
     return code.call();
   }
 
   /**
-   * Wraps an attempt of a side effect, on the node that runs it. Outcomes that come from the journal are not attempts. {@link
-   * Workflow#effect()} and its neighbours work here as in the effect.
+   * Intercepts a side effect attempt on the node that executes it. It is not called for outcomes read from the journal.
+   * {@link Workflow#effect()} and related methods work here as they do in the side effect.
    *
-   * @param attempt the effect's body; called only once. If this throws before, the attempt has failed and was not run
-   * @return what {@code attempt} returned
-   * @throws Exception what {@code attempt} threw
+   * @param attempt the side effect's body, which is executed at most once. If the interceptor throws before calling it,
+   *     the attempt fails without being executed
+   * @return the result of {@code attempt}
+   * @throws Exception the exception thrown by {@code attempt}
    */
   default <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
     return attempt.call();

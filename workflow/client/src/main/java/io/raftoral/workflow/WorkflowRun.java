@@ -4,49 +4,52 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of a workflow class. Safe for use by several threads.
+ * A client-side handle to a run of a workflow class. Handles are thread-safe.
  *
- * @param <W> the class
+ * @param <W> the workflow class
  */
 public interface WorkflowRun<W> extends WorkflowCalls<W> {
-  /** The id under which it was started. */
+  /** Returns the workflow ID. */
   String id();
 
   /**
-   * Waits for the end of the run, as long as the client's default timeout. The result is what the entry method returns;
-   * Java cannot know its type from the class, so it is checked where it is assigned. {@code start(Checkout::run, …)} has
-   * the compiler check it.
+   * Waits for the run to end, up to the client's default timeout, and returns the entry method's result. The result
+   * type cannot be inferred from the class, so it is checked at runtime on assignment. Use {@code start(Checkout::run,
+   * …)} for a compile-time check.
    *
    * @throws WorkflowFailedException if the run failed
-   * @throws StillRunningException if it did not end in time; it goes on
-   * @throws RequestOutcomeUnknownException if no node could be asked
+   * @throws StillRunningException if the run did not end in time; it keeps running
+   * @throws RequestOutcomeUnknownException if no node could be reached
    */
   @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   <R extends @Nullable Object> R result();
 
-  /** Waits for the end of the run, for at most {@code timeout}. */
+  /** Waits up to {@code timeout} for the run to end and returns its result. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   <R extends @Nullable Object> R result(Duration timeout);
 
-  /** Waits for the end of the run, however long that takes; see {@link WorkflowHandle#awaitResult()}. */
+  /** Waits without a time limit for the run to end and returns its result; see {@link WorkflowHandle#awaitResult()}. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   default <R extends @Nullable Object> R awaitResult() {
     return LongWaits.<R>untilEnd(this::result);
   }
 
-  /** Cancels the run: its code gets an exception where it waits, and may compensate. */
+  /**
+   * Requests cancellation of the run. The workflow code receives a {@link WorkflowCancelledException} where it is
+   * waiting, and can compensate.
+   */
   void cancel(String reason);
 
   /**
-   * Cancels the run; once, however often it is sent with this request id: a run that has followed the cancelled one under its id is
-   * left alone.
+   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does not cancel a later
+   * run with the same workflow ID.
    *
-   * @param requestId of 1 to 256 bytes
+   * @param requestId the deduplication ID, 1 to 256 bytes
    */
   default void cancel(String reason, String requestId) {
     throw new UnsupportedOperationException("this run cannot repeat the cancellation " + requestId + ": " + reason);
   }
 
-  /** Describes the run. */
+  /** Returns the run's current status and details. */
   RunDescription describe();
 }
