@@ -84,6 +84,9 @@ test('A support tool finds a run, talks to it, reads it, and puts it right', { s
   assert.equal((await done(() => raftoral.listRunsOfId({ path }))).runs.length, 2);
   await refused(raftoral.terminateRun({ path, query: { run: run.run } }), 409, 'RUN_ENDED');
   await done(() => raftoral.terminateRun({ path, body: { reason: 'a test' } }));
+  await refused(raftoral.deleteRun({ path, query: { run: run.run } }), 400, 'BAD_REQUEST');
+  await done(() => raftoral.deleteRun({ path }));
+  await refused(raftoral.deleteRun({ path }), 404, 'UNKNOWN_WORKFLOW');
 });
 
 test('Batches, schedules and the cluster answer as the document says', { skip, timeout: PATIENCE_MS }, async () => {

@@ -70,6 +70,44 @@ async function whenAllVote(): Promise<Cluster> {
   }
 }
 
+test('A finished run is deleted after a confirmation, and a refusal says why', { skip, timeout: PATIENCE_MS }, async () => {
+  const { page, faults } = tab;
+  const url = cluster.nodes[0]!.url;
+  const api = url + 'api/v1/runs/deleted';
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  await ask(url + 'api/v1/runs', { type: 'sleeper', id: 'deleted', input: { millis: 3_600_000 } });
+  const first = (await ask<{ run: number }>(api)).run;
+  await whenAllVote();
+  await ask(api + '/restart', { position: 0 });
+  await page.goto(url + '#/run/deleted');
+  await button('Terminate…').waitFor();
+  assert.equal(await button('Delete…').count(), 0, 'an open run has no such button');
+
+  await page.goto(url + '#/run/deleted?run=' + first);
+  await button('Delete…').click();
+  await button('Delete the run').click();
+  await page.getByText('delete the latest run first').waitFor();
+  await button('Leave it').click();
+
+  await ask(api + '/terminate', {});
+  await page.goto(url + '#/run/deleted');
+  await page.locator('header .status.terminated').waitFor();
+  await button('Delete…').click();
+  await page.getByText('workflow delete').waitFor();
+  assert.equal((await fetch(api)).status, 200, 'nothing is deleted before the confirmation');
+  await button('Delete the run').click();
+  await page.waitForURL(/#\/runs/);
+  assert.equal((await fetch(api)).status, 404);
+
+  await page.goto(url + '#/run/deleted?tab=journal&run=' + first);
+  await page.getByText('continued-as-new').first().waitFor();
+  await button('Delete…').click();
+  await button('Delete the run').click();
+  await page.waitForURL(/#\/runs/);
+  assert.equal((await fetch(api + '?run=' + first)).status, 404);
+  assert.deepEqual(faults, []);
+});
+
 test('Texts that somebody has sent to a workflow come back as text', { skip, timeout: PATIENCE_MS }, async () => {
   const { page, faults } = tab;
   const console = cluster.nodes[0]!.url;

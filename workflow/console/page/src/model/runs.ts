@@ -1,9 +1,14 @@
 import type { Run, RunDetail, RunPage, ValueText } from '../api/types';
 import { parseExactly } from './json';
 
-/** The number by which to ask for a run that another one of its id has followed; the newest needs none. */
+/** The number by which to request a finished run: its ID may refer to a later run, or to none if that was deleted. */
 export function earlierRun(run: RunDetail): string | undefined {
-  return run.successor === null || run.successor === undefined ? undefined : String(run.run);
+  return run.endedAt === null ? undefined : String(run.run);
+}
+
+/** Whether no later run of the ID is known. */
+export function isLatest(run: RunDetail): boolean {
+  return (run.successor === null || run.successor === undefined) && run.status !== 'CONTINUED_AS_NEW';
 }
 
 /** A value that came whole; undefined if only its beginning did. */

@@ -4,6 +4,7 @@ import { jsonObject, send } from '../api/client';
 import type { Answered, Done, Handler, Run, RunDetail, WorkflowType } from '../api/types';
 import type { Schema } from '../model/schema';
 import { cut } from '../model/text';
+import { address, go } from '../router';
 import { useMeant, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { announce } from '../ui/announce';
@@ -184,6 +185,31 @@ export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'te
           onInput={event => setReason(event.currentTarget.value)}
         />
       </label>
+    </ActionDialog>
+  );
+}
+
+/** Deletes a finished run. The request names the run by number, so a later run of the same ID is never deleted instead. */
+export function DeleteDialog({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element {
+  return (
+    <ActionDialog<Done>
+      title={
+        <>
+          Delete <Text value={run.workflow} max={60} />
+        </>
+      }
+      confirm="Delete the run"
+      danger
+      form=""
+      send={({ dryRun }: Try) => send('DELETE', ['runs', run.workflow], null, { query: { dryRun, run: run.run } })}
+      onDone={() => {
+        announce('The run was deleted');
+        go(address(['runs']), true);
+      }}
+      onClose={onClose}
+    >
+      <p>Run {run.run} is deleted with its input, result and history. This cannot be undone.</p>
+      <p class="muted">Other runs of this ID are kept. After its latest run is deleted, the ID can be started again.</p>
     </ActionDialog>
   );
 }

@@ -2,9 +2,9 @@ import type { JSX } from 'preact';
 import type { Run } from '../api/types';
 import { AfterTypes, useMayAct } from '../session';
 import { RestartDialog } from './restart';
-import { EndDialog, type Message, MessageDialog } from './run-actions';
+import { DeleteDialog, EndDialog, type Message, MessageDialog } from './run-actions';
 
-export type Open = { kind: Message | 'cancel' | 'terminate' } | { kind: 'restart'; position: number | null };
+export type Open = { kind: Message | 'cancel' | 'terminate' | 'delete' } | { kind: 'restart'; position: number | null };
 
 /** A dialog, and the run as it was when somebody opened it: what he confirms is meant for that one. */
 export type Opened = Open & { run: Run };
@@ -17,6 +17,8 @@ export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void
     case 'cancel':
     case 'terminate':
       return <EndDialog run={run} how={open.kind} onClose={onClose} />;
+    case 'delete':
+      return <DeleteDialog run={run} onClose={onClose} />;
     default:
       return (
         <AfterTypes>

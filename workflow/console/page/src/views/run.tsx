@@ -5,7 +5,7 @@ import { useEvent } from '../api/live';
 import { useLoad } from '../api/load';
 import type { ReplicaList, Run, RunChange, RunDetail, RunPage, Timeline, ValueText } from '../api/types';
 import { talks } from '../model/conversation';
-import { earlierRun } from '../model/runs';
+import { earlierRun, isLatest } from '../model/runs';
 import { count, counted } from '../model/text';
 import { address, type Route } from '../router';
 import { useMayAct } from '../session';
@@ -71,7 +71,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
     );
   }
   const detail = run.data;
-  const newest = earlierRun(detail) === undefined;
+  const newest = isLatest(detail);
   const open = (wanted: Open): void => setOpened({ ...wanted, run: detail });
   const whole =
     (name: string): (() => Promise<ValueText>) =>
@@ -175,8 +175,8 @@ function Gone({ id, number }: { id: string; number: string }): JSX.Element {
         <Text value={id} max={300} />
       </h1>
       <p class="notice">
-        {number === '' ? 'No run has this id' : 'Run ' + number + ' of this id is not there'}: it was never started, or ended so long ago
-        that it is kept no more.
+        {number === '' ? 'No run has this id' : 'Run ' + number + ' of this id is not there'}: it was never started, was deleted, or its
+        retention period has passed.
       </p>
       <ul class="plain leads">
         {number !== '' && (
@@ -226,6 +226,11 @@ function Count({ of }: { of: number }): JSX.Element {
 function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen: (open: Open) => void }): JSX.Element {
   const open = run.endedAt === null;
   const mayAct = useMayAct();
+  const deleteButton = !open && mayAct && (
+    <button type="button" class="danger-text" onClick={() => onOpen({ kind: 'delete' })}>
+      Delete…
+    </button>
+  );
   return (
     <header class="head">
       <div class="title">
@@ -267,8 +272,10 @@ function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen
                 </button>
               </>
             )}
+            {deleteButton}
           </div>
         )}
+        {!newest && deleteButton && <div class="actions">{deleteButton}</div>}
       </div>
       <p class="facts">
         <StatusBadge status={run.status} />

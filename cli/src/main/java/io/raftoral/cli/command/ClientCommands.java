@@ -28,6 +28,7 @@ public final class ClientCommands {
         .addSubcommand(new ListCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new HistoryCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Look(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Retry(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Skip(screen, new ConnectionOptions(environment)));

@@ -24,8 +24,8 @@ public final class ClientCall {
 
   /**
    * What is called, by the name of the client's method: {@code start}, {@code signal}, {@code update}, {@code query}, {@code
-   * result}, {@code cancel}, {@code terminate}, {@code restart}, {@code describe}, {@code history} or {@code list}. Later
-   * releases may add others.
+   * result}, {@code cancel}, {@code terminate}, {@code restart}, {@code delete}, {@code describe}, {@code history} or {@code list}.
+   * Later releases may add others.
    */
   public String operation() {
     return operation;

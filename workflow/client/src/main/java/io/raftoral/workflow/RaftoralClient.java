@@ -258,6 +258,32 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Deletes the latest run of a workflow ID with its history, so that the ID can be started again. Earlier runs of the ID are kept. A client
+   * {@linkplain #forRun for one run} deletes that run.
+   *
+   * <p>The client's own retries never delete a second run. To repeat the call yourself while the ID may be reused, use {@link
+   * #delete(String, long)}.
+   *
+   * @return false if the ID had no run
+   * @throws RefusedException as {@link #delete(String, long)} does
+   */
+  default boolean delete(String id) {
+    throw new UnsupportedOperationException("this client cannot delete workflow " + id);
+  }
+
+  /**
+   * Deletes one finished run with its history. Safe to repeat: run numbers are never reused.
+   *
+   * @param run its number, {@link RunSummary#run}
+   * @return false if the ID had no such run, for example because an earlier call deleted it
+   * @throws RefusedException with code {@code BAD_REQUEST} if the run is open, if its parent is open, if the latest run of the ID was restarted
+   *     from it or took over its children, or while a member of the cluster runs release 0.3.0 or older
+   */
+  default boolean delete(String id, long run) {
+    throw new UnsupportedOperationException("this client cannot delete run " + run + " of workflow " + id);
+  }
+
+  /**
    * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order to retry its last
    * failed side effect. This is the position before that side effect's first attempt. If no side effect failed, the
    * position keeps the whole journal.

@@ -14,6 +14,7 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.StartOptions;
@@ -52,6 +53,7 @@ final class ActionRoutes {
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
+        Route.post("/runs/{id}", this::delete).withMethod("DELETE").with("run"),
         Route.post("/runs/{id}/replicas/retry", this::retry),
         Route.post("/runs/{id}/replicas/skip", this::skip));
   }
@@ -205,6 +207,21 @@ final class ActionRoutes {
     }
     clientFor(call).restart(id, position, later, call.idempotencyKey());
     return Json.ok(new RestartView(true, command, null));
+  }
+
+  private HttpAnswer delete(Call call) {
+    String id = call.path("id");
+    long run = meant(call);
+    return done(
+        call,
+        command("workflow delete", call).about(id),
+        () -> {
+          if (!clientFor(call).delete(id)) {
+            throw new RefusedException(
+                RefusedException.Code.UNKNOWN_WORKFLOW,
+                "nothing was deleted: workflow \"" + id + "\" has no run" + (run == 0 ? "" : " " + run) + "; it may be deleted already");
+          }
+        });
   }
 
   private record Node(@Nullable String node) {}

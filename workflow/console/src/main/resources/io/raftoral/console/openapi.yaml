@@ -242,6 +242,22 @@ paths:
           description: At least as new as everything acknowledged before the call
           content: {application/json: {schema: {$ref: "#/components/schemas/RunDetail"}}}
         default: {$ref: "#/components/responses/Problem"}
+    delete:
+      tags: [actions]
+      operationId: deleteRun
+      summary: Delete one finished run with its history
+      description: |
+        Other runs of the ID are kept. Responds with 400 if the run is open or another run needs it, and with 404 if it does not
+        exist. With `run`, the request is safe to repeat. A dry run only returns the command.
+      parameters:
+        - name: run
+          in: query
+          description: The number of the run to delete; the latest run of the ID by default
+          schema: {type: integer, minimum: 1}
+        - {$ref: "#/components/parameters/dryRun"}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Problem"}
 
   /runs/{id}/result:
     parameters: [{$ref: "#/components/parameters/id"}]

@@ -169,6 +169,24 @@ class InterfaceTest {
   }
 
   @Test
+  void aFinishedRunIsDeleted() {
+    String id = "deleted-run";
+    var _ = console.client().start(PURCHASE, id, new Order("lamp", 1));
+    String path = "/runs/" + id;
+    long run = console.client().describe(id).summary().run();
+    assertThat(console.send("DELETE", path, null).json().get("detail").asString()).contains("still open");
+    console.client().terminate(id, "test");
+
+    assertThat(console.send("DELETE", path + "?dryRun=true&run=" + run, null).json().get("command").asString())
+        .contains("workflow delete", "--run=" + run);
+    assertThat(console.send("DELETE", path + "?run=" + (run + 1_000), null).status()).isEqualTo(404);
+    assertThat(console.get(path).status()).isEqualTo(200);
+    assertThat(console.send("DELETE", path + "?run=" + run, null).json().get("done").asBoolean()).isTrue();
+    assertThat(console.get(path).status()).isEqualTo(404);
+    assertThat(console.send("DELETE", path, null).status()).isEqualTo(404);
+  }
+
+  @Test
   void theDocumentHasEveryRouteWithItsParametersAndNoOther() {
     Map<String, Set<String>> documented = Document.read().operations();
     Map<String, Set<String>> served =

@@ -225,6 +225,54 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   @Override
+  public boolean delete(String id) {
+    return deleteRun(id, run == Request.Command.ANY_RUN ? Request.Describe.NEWEST : run);
+  }
+
+  @Override
+  public boolean delete(String id, long number) {
+    if (number < 1) {
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST, "nothing was deleted: run numbers start at 1, but this one is " + number);
+    }
+    return deleteRun(id, number);
+  }
+
+  private boolean deleteRun(String id, long number) {
+    return intercepted(
+        0,
+        call("delete", id, ""),
+        () -> {
+          RunSummary found = find(id, number);
+          if (found == null) {
+            return false;
+          }
+          if (!found.status().ended()) {
+            // If it continued as new before the request was applied, the caller would believe that the workflow is gone.
+            throw Request.Delete.stillOpen(id);
+          }
+          var ignored = expected(Answer.Accepted.class, send(new Request.Delete(id, found.run(), requestId())));
+          return true;
+        });
+  }
+
+  /** Returns a run, or null if it does not exist. Bypasses the interceptors. */
+  private @Nullable RunSummary find(String id, long number) {
+    RunSummary found;
+    try {
+      found = expected(Answer.Described.class, send(new Request.Describe(id, number))).description().summary();
+    } catch (RefusedException refused) {
+      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
+        return null;
+      }
+      throw refused;
+    }
+    if (number != Request.Describe.NEWEST && found.run() != number) {
+      throw older("describes only the newest run of an id");
+    }
+    return found;
+  }
+
+  @Override
   public void addNode(String name, String address, boolean vote) {
     HostPort parsed = HostPort.parse("address of " + Names.check("node", name), address);
     if (parsed.port() == 0) {

@@ -1,0 +1,46 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code workflow delete}. */
+@Command(
+    name = "delete",
+    description = {"Delete one finished run with its history. This cannot be undone.", "Other runs of the same ID are kept."},
+    mixinStandardHelpOptions = true)
+final class DeleteRunCommand implements Callable<Integer> {
+  private final Screen screen;
+  @Mixin private final ConnectionOptions client;
+
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
+  private String id = "";
+
+  @Option(names = "--run", paramLabel = "N", description = "The run's number, as describe and list show it (default: the latest run).")
+  private @Nullable Long run;
+
+  DeleteRunCommand(Screen screen, ConnectionOptions client) {
+    this.screen = screen;
+    this.client = client;
+  }
+
+  @Override
+  public Integer call() {
+    String what = (run == null ? "the latest run" : "run " + run) + " of " + id;
+    try (RaftoralClient cluster = client.connect()) {
+      if (!(run == null ? cluster.delete(id) : cluster.delete(id, run))) {
+        throw new RefusedException(
+            RefusedException.Code.UNKNOWN_WORKFLOW,
+            "nothing was deleted: workflow \"" + id + "\" has no run" + (run == null ? "" : " " + run) + "; it may be deleted already");
+      }
+    }
+    screen.line(client.json() ? Json.text(Json.object().put("workflow", id).put("accepted", true)) : what + " is deleted");
+    return ExitCode.OK;
+  }
+}
