@@ -10,6 +10,7 @@ const WORDS: Record<string, string> = {
   effect: 'runs side effect',
   retry: 'tries again',
   timer: 'sleeps',
+  memory: 'waits for memory',
   signal: 'waits for signal',
   condition: 'waits for a condition',
   child: 'waits for child',

@@ -1357,7 +1357,7 @@ components:
         kind:
           type: string
           description: |
-            `effect`; `retry`, an effect that failed and will be tried again; `timer`, `signal`, `child`, `condition` and `branches`,
+            `effect`; `retry`, an effect that failed and will be tried again; `timer`, `signal`, `child`, `condition`, `branches`, `queue` and `memory`,
             which it waits for; `compute` and `code`, which it runs; `blocked`, if it cannot go on
         name: {type: string}
         since: {type: [string, "null"], format: date-time}
