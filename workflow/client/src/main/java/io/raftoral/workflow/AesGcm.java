@@ -21,16 +21,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts values with AES in Galois/Counter mode, which also notices if they were changed.
+ * A value codec that encrypts with AES-GCM, which also detects tampering.
  *
  * <pre>{@code
  * ValueCodec codec = AesGcm.withKeysIn(Path.of("/run/secrets/raftoral-keys"));      // encrypt k2 BASE64, decrypt k1 BASE64
  * }</pre>
  *
- * <p>Each value has a key of its own, which is made of the named key and 128 random bits. So a key may encrypt any number of values.
+ * <p>Each value is encrypted with its own key, derived from the named key and 128 random bits. One named key can
+ * therefore encrypt any number of values.
  */
 public final class AesGcm implements ValueCodec {
-  /** The longest value that comes out of a compressed one, in bytes: twice what a payload may have. */
+  /** The maximum size of a decompressed value, in bytes: twice the largest allowed payload. */
   public static final int MAX_VALUE_BYTES = 2 * NodeSettings.MAX_PAYLOAD_BYTES;
 
   private static final byte PLAIN = 1;
@@ -55,7 +56,7 @@ public final class AesGcm implements ValueCodec {
   }
 
   /**
-   * Encrypts with a fixed set of keys.
+   * Returns a codec that uses a fixed set of keys.
    *
    * @throws ConfigurationException if there are no keys
    */
@@ -89,8 +90,8 @@ public final class AesGcm implements ValueCodec {
   }
 
   /**
-   * The same, but values are compressed first if that makes them shorter. How long they are then tells a little of what they hold: not for
-   * values in which strangers can place text beside secrets.
+   * Returns a copy that compresses values before encrypting them, if that makes them smaller. The encrypted length then
+   * leaks information about the content, so do not use this for values that mix untrusted input with secrets.
    */
   public AesGcm withCompression() {
     return new AesGcm(keys, true);

@@ -5,48 +5,49 @@ import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflow classes in terms of the plain API: what the overloads for classes and method references call. Found as a
- * service; not for applications.
+ * Adapts annotated workflow classes to the plain API, on behalf of the overloads that take classes and method
+ * references. This is a service provider interface, not intended for applications.
  */
 public interface AnnotatedClasses {
   /**
-   * The workflow type of a class.
+   * Creates the workflow type of an annotated class.
    *
-   * @param weave whether a class that was not woven at build time is woven now
-   * @param lint what is done about code that is not deterministic
-   * @param dependencies what its constructor takes; all objects are given the same, but for what is {@link io.raftoral.workflow.PerRun}
-   * @throws ConfigurationException if it cannot be one, with everything that has to be changed
+   * @param weave whether to weave the class now if it was not woven at build time
+   * @param lint the policy for nondeterministic code
+   * @param dependencies the constructor arguments, shared by all instances unless wrapped in
+   *     {@link io.raftoral.workflow.PerRun}
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
    */
   WorkflowType<?, ?> type(Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies);
 
   /**
-   * Looks at a plain workflow that is registered, for values that would not come back as they were. Logs them.
+   * Checks a plain workflow at registration for value types that would not survive serialization, and logs them.
    *
-   * @throws ConfigurationException instead, if {@code lint} wants errors for everything
+   * @throws ConfigurationException instead of logging, if {@code lint} treats all findings as errors
    */
   void checkValues(WorkflowType<?, ?> type, LintPolicy lint);
 
   /**
-   * A start in terms of the plain API.
+   * A start request expressed in the plain API.
    *
-   * @param type can be started, and not run
+   * @param type a workflow type that can be used to start a run, but not to execute one
    */
   record PlainStart(WorkflowType<Object, ?> type, Object input) {}
 
   /**
-   * What a start by an entry method is in the plain API.
+   * Converts an entry method reference and its arguments to a start request of the plain API.
    *
-   * @throws ConfigurationException if it is no entry method, or takes something else
+   * @throws ConfigurationException if the method is not an entry method, or the arguments do not match
    */
   PlainStart plain(Serializable entry, @Nullable Object... input);
 
-  /** Starts a run of a class; checks the arguments first. */
+  /** Checks the arguments and starts a run of a workflow class. */
   <W> WorkflowRun<W> start(RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
 
-  /** Starts a run by a reference to its entry method. */
+  /** Starts a run from a reference to its entry method. */
   <W, R extends @Nullable Object> TypedRun<W, R> start(
       RaftoralClient client, Serializable entry, String id, @Nullable Object... input);
 
-  /** A handle on a run of a class that was started before. */
+  /** Returns a handle to an existing run of a workflow class. */
   <W> WorkflowRun<W> find(RaftoralClient client, Class<W> workflow, String id);
 }

@@ -3,18 +3,18 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * Describes a backup.
+ * The metadata of a backup.
  *
- * @param id names this backup; no other has it
- * @param cluster the cluster's name
- * @param origin the backup that this cluster was itself restored from, empty if none
- * @param node the name of the node that took it
- * @param takenAt by that node's clock
- * @param index of the last entry of the log that the state contains: everything that was acknowledged before the backup
- *     was asked for, and whatever came while it was being opened
- * @param indexTerm that entry's term
- * @param term in which the backup was taken
- * @param bytes of the state, and about the size of the file
+ * @param id the unique ID of this backup
+ * @param cluster the cluster name
+ * @param origin the backup from which this cluster was itself restored, or empty if none
+ * @param node the name of the node that took the backup
+ * @param takenAt when the backup was taken, by that node's clock
+ * @param index the index of the last log entry included. The backup contains everything acknowledged before it was
+ *     requested, and any entries applied while it was being opened
+ * @param indexTerm the Raft term of that entry
+ * @param term the Raft term in which the backup was taken
+ * @param bytes the size of the state, which is approximately the file size
  */
 public record Backup(
     String id,

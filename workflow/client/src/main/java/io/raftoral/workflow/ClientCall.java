@@ -3,7 +3,7 @@ package io.raftoral.workflow;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A client's call as a {@link ClientInterceptor} sees it. Not safe for use by several threads. */
+/** A client call as seen by a {@link ClientInterceptor}. This class is not thread-safe. */
 public final class ClientCall {
   private final String operation;
   private final String workflowId;
@@ -11,9 +11,9 @@ public final class ClientCall {
   private Map<String, String> headers;
 
   /**
-   * Describes a call; for tests of interceptors.
+   * Creates a call, for testing interceptors.
    *
-   * @param headers those that a start was given, otherwise empty
+   * @param headers the headers of a start; empty for other calls
    */
   public ClientCall(String operation, String workflowId, String name, Map<String, String> headers) {
     this.operation = operation;
@@ -23,36 +23,36 @@ public final class ClientCall {
   }
 
   /**
-   * What is called, by the name of the client's method: {@code start}, {@code signal}, {@code update}, {@code query}, {@code
-   * result}, {@code cancel}, {@code terminate}, {@code restart}, {@code delete}, {@code describe}, {@code history} or {@code list}.
-   * Later releases may add others.
+   * Returns the name of the client method being called. It is one of {@code start}, {@code signal}, {@code update},
+   * {@code query}, {@code result}, {@code cancel}, {@code terminate}, {@code restart}, {@code delete},
+   * {@code describe}, {@code history} and {@code list}. Later releases may add others.
    */
   public String operation() {
     return operation;
   }
 
-  /** The run that is meant; empty if none is, as in {@code list}. */
+  /** Returns the target workflow ID, or an empty string for calls without one, such as {@code list}. */
   public String workflowId() {
     return workflowId;
   }
 
-  /** The type of the workflow that is started, or the name of the signal, update or query; otherwise empty. */
+  /** Returns the workflow type of a start, or the name of a signal, update or query. Empty for other calls. */
   public String name() {
     return name;
   }
 
-  /** The headers of the run that is started, in the order of their names; empty for other calls. */
+  /** Returns the headers of the run being started, sorted by name. Empty for other calls. */
   public Map<String, String> headers() {
     return headers;
   }
 
   /**
-   * Gives the run that is started a header, in place of one with the same name; of no consequence for other calls.
+   * Adds or replaces a header of the run being started. Has no effect on other calls.
    *
-   * <p>While a member of the cluster still runs release 0.1.0, runs begin without the headers that interceptors add. (A start
-   * whose own {@link StartOptions} have headers is refused then.)
+   * <p>While a cluster member runs release 0.1.0, headers added by interceptors are dropped, and a start whose
+   * {@link StartOptions} contain headers is refused.
    *
-   * @throws ConfigurationException if there are too many; see {@link StartOptions#withHeader}
+   * @throws ConfigurationException if the headers exceed their limits; see {@link StartOptions#withHeader}
    */
   public void header(String header, String value) {
     Map<String, String> more = new TreeMap<>(headers);

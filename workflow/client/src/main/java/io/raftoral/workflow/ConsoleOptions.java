@@ -6,21 +6,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a console listens, and who may use it; see {@link NodeBuilder#console(ConsoleOptions)}. On loopback every program
- * of the machine may do everything, unless there are tokens. Elsewhere it needs certificates, and a client needs one too,
- * or a token. The {@code with…} methods return a changed copy.
+ * The listen address and access control settings of the web console; see {@link NodeBuilder#console(ConsoleOptions)}.
+ * On loopback, every local process has full access unless tokens are configured. Any other address requires TLS, and
+ * clients must present a certificate or a token. The {@code with…} methods return a modified copy.
  *
- * @param listen {@code host:port}; port 0 for any that is free
- * @param tls the console's own certificate, which has to name its host for browsers, and the authority of its clients'
- *     certificates. Null for plaintext, which is for loopback alone
- * @param tokens a file with a line for each token, {@code operator NAME TOKEN} or {@code reader NAME TOKEN}; null for none
- * @param readers names of clients whose certificates let them read only
- * @param hosts further names by which browsers call it, such as that of a proxy before it
- * @param values whether it shows values that the node's {@link ValueCodec} has encrypted; otherwise it says that they are
+ * @param listen the listen address as {@code host:port}; port 0 picks a free port
+ * @param tls the console's certificate, which must match its host name for browsers, and the CA of client certificates.
+ *     Null for plaintext, which is allowed only on loopback
+ * @param tokens a file with one token per line, as {@code operator NAME TOKEN} or {@code reader NAME TOKEN}; null for
+ *     none
+ * @param readers the names of clients whose certificates grant read-only access
+ * @param hosts additional host names through which browsers reach the console, such as that of a reverse proxy
+ * @param values whether to show values encrypted by the node's {@link ValueCodec}; if false, they are only marked as
+ *     encrypted
  */
 public record ConsoleOptions(
     String listen, @Nullable Tls tls, @Nullable Path tokens, Set<String> readers, List<String> hosts, boolean values) {
-  /** Checks the address, and copies the rest. */
+  /** Validates the address and copies the collections. */
   public ConsoleOptions {
     HostPort address = HostPort.parse("console", listen);
     if (tls == null && !address.isLoopback()) {
@@ -32,37 +34,37 @@ public record ConsoleOptions(
     hosts = List.copyOf(hosts);
   }
 
-  /** A console that does not show encrypted values. */
+  /** Creates options that hide encrypted values. */
   public ConsoleOptions(String listen, @Nullable Tls tls, @Nullable Path tokens, Set<String> readers, List<String> hosts) {
     this(listen, tls, tokens, readers, hosts, false);
   }
 
-  /** A console on this machine alone. */
+  /** Returns options for a plaintext console on a loopback address. */
   public static ConsoleOptions on(String listen) {
     return new ConsoleOptions(listen, null, null, Set.of(), List.of());
   }
 
-  /** A console on any address, with these certificates. */
+  /** Returns options for a console that uses TLS and may listen on any address. */
   public static ConsoleOptions on(String listen, Tls tls) {
     return new ConsoleOptions(listen, tls, null, Set.of(), List.of());
   }
 
-  /** Options with a file of tokens. */
+  /** Returns a copy that reads access tokens from the given file. */
   public ConsoleOptions withTokens(Path file) {
     return new ConsoleOptions(listen, tls, file, readers, hosts, values);
   }
 
-  /** Options with clients that may only read. */
+  /** Returns a copy that restricts the named certificate holders to read-only access. */
   public ConsoleOptions withReaders(Set<String> names) {
     return new ConsoleOptions(listen, tls, tokens, names, hosts, values);
   }
 
-  /** Options with further names of the console. */
+  /** Returns a copy with the given additional host names. */
   public ConsoleOptions withHosts(List<String> names) {
     return new ConsoleOptions(listen, tls, tokens, readers, names, values);
   }
 
-  /** Options with which the console shows encrypted values to whoever may read. */
+  /** Returns a copy that shows decrypted values to everyone with read access. */
   public ConsoleOptions withValues() {
     return new ConsoleOptions(listen, tls, tokens, readers, hosts, true);
   }

@@ -4,13 +4,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens consoles: what {@link NodeBuilder#console} asks for. Found as a service, which the artifact {@code raftoral-console}
- * brings; not for applications.
+ * Starts web consoles on behalf of {@link NodeBuilder#console}. This is a service provider interface, implemented by
+ * the {@code raftoral-console} artifact and not intended for applications.
  */
 public interface ConsoleProvider {
-  /** An open console. */
+  /** A running console. */
   interface Console extends AutoCloseable {
-    /** Where browsers find it, such as {@code http://127.0.0.1:7180}. */
+    /** Returns the console's URL, such as {@code http://127.0.0.1:7180}. */
     String url();
 
     @Override
@@ -18,32 +18,33 @@ public interface ConsoleProvider {
   }
 
   /**
-   * What a console belongs to.
+   * The cluster, node and storage that a console is associated with.
    *
-   * @param cluster the cluster's name
-   * @param node that the console is part of, null if it stands by itself
-   * @param host at which others reach that node, null if it stands by itself
-   * @param directory where it keeps what became of batches, made when it is needed; null for memory alone
-   * @param codec encrypts what it keeps there, null if values are stored as they are
+   * @param cluster the cluster name
+   * @param node the name of the node that embeds the console; null for a standalone console
+   * @param host that node's advertised host; null for a standalone console
+   * @param directory where the results of batch operations are stored, created on demand; null to keep them only in
+   *     memory
+   * @param codec encrypts the data in that directory; null to store it unencrypted
    */
   record Home(
       String cluster, @Nullable String node, @Nullable String host, @Nullable Path directory, @Nullable ValueCodec codec) {
-    /** Of a console that stands by itself. */
+    /** Creates the settings of a standalone console. */
     public Home(String cluster, @Nullable Path directory) {
       this(cluster, null, null, directory, null);
     }
 
-    /** The same, encrypting what it keeps. */
+    /** Returns a copy that encrypts stored data with the given codec. */
     public Home withCodec(@Nullable ValueCodec changed) {
       return new Home(cluster, node, host, directory, changed);
     }
   }
 
   /**
-   * Opens a console, which may be used before {@code client} can answer.
+   * Starts a console, which may receive requests before {@code client} is able to serve them.
    *
-   * @param client stays the caller's to close
-   * @throws ConfigurationException if the port or a file cannot be had; nothing is left open
+   * @param client the client to use; the caller remains responsible for closing it
+   * @throws ConfigurationException if the port or a file is unavailable; no resources are left open
    */
   Console open(ConsoleOptions options, RaftoralClient client, Home home);
 }

@@ -3,14 +3,15 @@ package io.raftoral.workflow;
 import io.raftoral.workflow.base.JavaRelease;
 
 /**
- * What runs on this thread. Bound by the engine around workflow code and around the bodies of effects. Java 21 cannot load this
- * class: what clients load asks {@link JavaRelease} first, and then the methods.
+ * Holds the workflow or side effect that is executing on the current thread. The engine binds these values around
+ * workflow code and side effect bodies. Java 21 cannot load this class, so code that clients load must check
+ * {@link JavaRelease} before calling its methods.
  */
 public final class Current {
-  /** The context of the workflow whose code this thread runs. */
+  /** The context of the workflow that the current thread is executing. */
   public static final ScopedValue<WorkflowContext> CONTEXT = ScopedValue.newInstance();
 
-  /** The effect whose body this thread runs. */
+  /** The context of the side effect that the current thread is executing. */
   public static final ScopedValue<EffectContext> EFFECT = ScopedValue.newInstance();
 
   private Current() {}

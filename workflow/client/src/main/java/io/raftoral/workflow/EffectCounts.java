@@ -3,14 +3,15 @@ package io.raftoral.workflow;
 import java.util.Map;
 
 /**
- * Counts what side effects use up, such as tokens, pages or cents; see {@link EffectContext#counts()}. The run keeps the sums, so they
- * survive the death of nodes, and go on in the runs that it continues as. Safe for use by several threads.
+ * Named counters for resources that side effects consume, such as tokens, pages or cents; see
+ * {@link EffectContext#counts()}. The totals are stored with the run, so they survive node failures and carry over
+ * through continue-as-new. This interface is thread-safe.
  */
 public interface EffectCounts {
-  /** How many names a run may count. */
+  /** The maximum number of counters per run. */
   int MAX_NAMES = 64;
 
-  /** Forgets everything; for tests of effects. */
+  /** An instance that discards all counts, for testing side effects. */
   EffectCounts NONE =
       new EffectCounts() {
         @Override
@@ -25,17 +26,17 @@ public interface EffectCounts {
       };
 
   /**
-   * Adds to a sum. It is kept with the outcome of this attempt, be it a failure or not; of an attempt whose node dies nothing is kept. Nor
-   * is it while a member runs release 0.2.0 or older.
+   * Adds an amount to the named counter. It is stored with the outcome of this attempt, whether that succeeds or fails.
+   * It is lost if the node fails during the attempt, and is not stored while a member runs release 0.2.0 or older.
    *
-   * @param name of 1 to 128 characters
-   * @throws IllegalStateException if the run would count more than {@value #MAX_NAMES} names
+   * @param name the counter name, 1 to 128 characters
+   * @throws IllegalStateException if the run would have more than {@value #MAX_NAMES} counters
    */
   void add(String name, long amount);
 
   /**
-   * What the run has counted up to now, by names: its attempts that are over, those of the runs that it continues, and this one. What a
-   * restart leaves out does not count any more.
+   * Returns the run's totals by counter name. They include this attempt, the run's finished attempts, and those of the
+   * runs it continues. Attempts discarded by a restart are excluded.
    */
   Map<String, Long> sums();
 }

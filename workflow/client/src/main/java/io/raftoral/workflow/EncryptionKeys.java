@@ -12,13 +12,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys for {@link AesGcm}, by their ids. One of them may encrypt; all others are for what was encrypted before, or will be elsewhere.
+ * A set of keys for {@link AesGcm}, identified by ID. At most one key encrypts. The others decrypt values that were
+ * encrypted earlier or by other nodes.
  *
- * <p>To change the key, give all nodes and clients the new one with {@link #withDecrypting}, and when all have it, {@link
- * #withEncrypting}. Keep the old one for as long as values are kept that need it, backups included.
+ * <p>To rotate keys, first distribute the new key to all nodes and clients with {@link #withDecrypting}, then activate
+ * it with {@link #withEncrypting}. Keep the old key for as long as any stored value needs it, including values in
+ * backups.
  */
 public final class EncryptionKeys {
-  /** None yet. */
+  /** The empty key set. */
   public static final EncryptionKeys NONE = new EncryptionKeys(null, Map.of());
 
   private static final List<Integer> SIZES = List.of(16, 32);
@@ -36,12 +38,12 @@ public final class EncryptionKeys {
     this.keys = Collections.unmodifiableMap(keys);
   }
 
-  /** The same with a key that encrypts from now on; the one before is kept for decrypting. */
+  /** Returns a copy that encrypts with the given key. The previous encryption key is kept for decryption. */
   public EncryptionKeys withEncrypting(String id, byte[] key) {
     return new EncryptionKeys(id, with(id, key));
   }
 
-  /** The same with one more key for decrypting. */
+  /** Returns a copy with an additional key for decryption. */
   public EncryptionKeys withDecrypting(String id, byte[] key) {
     return new EncryptionKeys(encrypting, with(id, key));
   }
@@ -61,10 +63,11 @@ public final class EncryptionKeys {
   }
 
   /**
-   * Reads keys from a file: a line for each, {@code encrypt ID BASE64} or {@code decrypt ID BASE64}. Empty lines, and those that begin with
-   * {@code #}, do not count.
+   * Reads a key file with one key per line, as {@code encrypt ID BASE64} or {@code decrypt ID BASE64}. Blank lines and
+   * lines starting with {@code #} are ignored.
    *
-   * @throws ConfigurationException if it cannot be read, or two keys are to encrypt; keys are not quoted
+   * @throws ConfigurationException if the file cannot be read or contains two encryption keys; the message never
+   *     includes key material
    */
   public static EncryptionKeys read(Path file) {
     String content;
@@ -116,12 +119,12 @@ public final class EncryptionKeys {
     return withEncrypting(words[1], key);
   }
 
-  /** The id of the key that encrypts, null if none does. */
+  /** Returns the ID of the encryption key, or null if there is none. */
   public @Nullable String encrypting() {
     return encrypting;
   }
 
-  /** The ids of all keys. */
+  /** Returns the IDs of all keys. */
   public List<String> ids() {
     return List.copyOf(keys.keySet());
   }
@@ -130,12 +133,12 @@ public final class EncryptionKeys {
     return keys.isEmpty();
   }
 
-  /** A key, null if there is none of this id. */
+  /** Returns the key with the given ID, or null if there is none. */
   byte @Nullable [] key(String id) {
     return keys.get(id);
   }
 
-  /** Without the keys themselves. */
+  /** Returns a description that contains the key IDs but no key material. */
   @Override
   public String toString() {
     return "encryption keys " + ids() + (encrypting == null ? ", none of which encrypts" : ", of which " + encrypting + " encrypts");

@@ -5,32 +5,33 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * One position of a run's journal.
+ * The operation recorded at one position of a run's journal.
  *
- * @param branch the path of the branch, empty for the main one; each fork adds {@code position.child.}
- * @param position within the branch, from 1
- * @param time the group's clock when the outcome was applied
- * @param kind the operation, such as {@code assign} or {@code effect}
- * @param name of the variable, effect, computation, …; empty where there is none
- * @param value JSON, or a failure's stack trace
- * @param term of the leader that computed the outcome; where workflows have {@link Owners}, the epoch of its owner
- * @param key as what an attempt of a side effect was known outside: {@link EffectContext#idempotencyKey}, which for the first one is
- *     {@link EffectContext#operationKey} too. Empty for other operations, and where it is not known
- * @param input JSON of what a side effect was called with, at its first attempt, if it {@linkplain Effect#withRecordedInput records} that;
- *     empty otherwise
+ * @param branch the branch path, empty for the main branch; each fork appends {@code position.child.}
+ * @param position the position within the branch, starting at 1
+ * @param time the cluster time at which the outcome was applied
+ * @param kind the kind of operation, such as {@code assign} or {@code effect}
+ * @param name the name of the variable, side effect, computation or other target; empty if there is none
+ * @param value the outcome as JSON, or the stack trace of a failure
+ * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if workflows are distributed
+ *     (see {@link Owners})
+ * @param key the {@link EffectContext#idempotencyKey} of a side effect attempt, which for the first attempt equals
+ *     {@link EffectContext#operationKey}. Empty for other operations or if unknown
+ * @param input the side effect's {@linkplain Effect#withRecordedInput recorded input} as JSON, on its first attempt;
+ *     otherwise empty
  */
 public record HistoryEntry(
     String branch, long position, Instant time, String kind, String name, String value, long term, String key, String input) {
 
-  /** How much of a value is shown in {@link #text()}, in characters. */
+  /** The maximum number of characters of a value that {@link #text()} shows. */
   public static final int SHOWN_CHARS = 200;
 
-  /** An entry without key and input. */
+  /** Creates an entry without a key or input. */
   public HistoryEntry(String branch, long position, Instant time, String kind, String name, String value, long term) {
     this(branch, position, time, kind, name, value, term, "", "");
   }
 
-  /** The entry as one line, for people. */
+  /** Formats the entry as one human-readable line. */
   public String text() {
     // Of a failure its causes matter more than its lines.
     String shown = Texts.cut(value.replaceAll("\n\t+at [^\n]*", ""), SHOWN_CHARS);

@@ -3,12 +3,12 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * Part of a run's journal, in order: the main branch first, then the others by depth and path.
+ * One page of a run's journal. The main branch comes first, followed by the other branches ordered by depth and path.
  *
- * @param nextPageToken where the next page begins; empty if this was the last one
+ * @param nextPageToken the token of the next page; empty on the last page
  */
 public record HistoryPage(List<HistoryEntry> entries, String nextPageToken) {
-  /** The most entries on one page; there are fewer if they are large. */
+  /** The maximum number of entries per page. A page holds fewer if the entries are large. */
   public static final int MAX_PAGE_SIZE = 1000;
 
   /** Copies {@code entries}. */

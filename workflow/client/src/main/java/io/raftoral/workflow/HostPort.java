@@ -3,18 +3,18 @@ package io.raftoral.workflow;
 import io.raftoral.transport.NetworkAddress;
 
 /**
- * An address as people write it: {@code host:port}, with IPv6 addresses in brackets.
+ * A network address, written as {@code host:port} with IPv6 addresses in brackets.
  *
- * @param host a name or an address, without brackets
+ * @param host a host name or IP address, without brackets
  * @param port 0 to 65535
  */
 public record HostPort(String host, int port) {
 
   /**
-   * Reads an address.
+   * Parses an address.
    *
-   * @param what the setting it was given for, for the message
-   * @throws ConfigurationException if it is malformed
+   * @param what the name of the setting, for error messages
+   * @throws ConfigurationException if the address is malformed
    */
   public static HostPort parse(String what, String text) {
     try {
@@ -25,12 +25,12 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Whether nothing but this machine can be meant. Names are resolved, so this may block for a moment. */
+  /** Returns whether this is a loopback address. Resolves host names, so it may block briefly. */
   public boolean isLoopback() {
     return new NetworkAddress(host, port).isLoopback();
   }
 
-  /** The address as it is written. */
+  /** Returns the address as {@code host:port}. */
   @Override
   public String toString() {
     return new NetworkAddress(host, port).toString();

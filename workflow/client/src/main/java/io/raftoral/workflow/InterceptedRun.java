@@ -2,27 +2,30 @@ package io.raftoral.workflow;
 
 import java.util.Map;
 
-/** A thread of a run, as a {@link WorkflowInterceptor} sees it. To be used on that thread. */
+/** Describes one thread of a run to a {@link WorkflowInterceptor}. Use it only on that thread. */
 public interface InterceptedRun {
-  /** The id under which the run was started. */
+  /** Returns the workflow ID. */
   String workflowId();
 
-  /** The run's type. */
+  /** Returns the name of the run's workflow type. */
   String workflowType();
 
-  /** The version of the type that the run was started with. */
+  /** Returns the version of the workflow type with which the run was started. */
   int workflowVersion();
 
-  /** The run's headers, in the order of their names; see {@link StartOptions#withHeader}. */
+  /** Returns the run's headers, sorted by name; see {@link StartOptions#withHeader}. */
   Map<String, String> headers();
 
-  /** Which parallel branch the thread is, such as {@code 3.0.}; empty for the run's main code. */
+  /**
+   * Returns the path of the parallel branch that this thread executes, such as {@code 3.0.}, or an empty string for the
+   * main branch.
+   */
   String branch();
 
   /**
-   * Whether the code does now what it has not done before, on the node that acts for the run. False on those that shadow it,
-   * and while the run is rebuilt from its journal. Asked before the code it says whether this is its first beginning, and asked after
-   * it whether it came to its end here. A failover in that moment may give two nodes the same answer.
+   * Returns whether the code is executing for the first time on the run's owner, rather than as a shadow or in a
+   * replay. Before the code is called, it indicates whether this is its first start; afterwards, whether it finished on
+   * this node. During a failover, two nodes may both see true.
    */
   boolean isLive();
 }

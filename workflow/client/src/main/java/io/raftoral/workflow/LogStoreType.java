@@ -5,27 +5,28 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * How a node keeps the Raft log: its entries, votes and commit index. Both types make the same promises and share one sync
- * among all writes that wait, and each takes over a directory that the other wrote. The nodes of a cluster may differ.
+ * The storage format of a node's Raft log, which holds its entries, votes and commit index. Both formats give the same
+ * guarantees and batch pending writes into one fsync. Each can migrate a directory written by the other, and the nodes
+ * of a cluster may use different formats.
  */
 public enum LogStoreType {
   /**
-   * Entries live in segment files of a fixed size, which are written over in turn; those that are kept longer than these
-   * last move to a RocksDB behind them. The default: most entries are written once, and a sync does not wait for the file
+   * Stores entries in fixed-size segment files that are reused in rotation; this is the default. Entries that must be
+   * retained longer are moved to RocksDB. Most entries are written only once, and an fsync does not wait for the file
    * system's journal.
    */
   SEGMENTS,
 
   /**
-   * Everything is in one RocksDB with its own write-ahead log. Entries are written again when its memory is full, and each
-   * sync changes the size of a file. Release 0.1.0 refuses such a directory.
+   * Stores everything in one RocksDB database with its own write-ahead log. Entries are written again when its memtable
+   * is flushed, and every fsync changes a file's size. Release 0.1.0 cannot open such a directory.
    */
   ROCKSDB;
 
   /**
-   * The type of a name such as {@code rocksdb}, in any case.
+   * Parses a format name such as {@code rocksdb}, ignoring case.
    *
-   * @throws IllegalArgumentException if there is none
+   * @throws IllegalArgumentException if the name is unknown
    */
   public static LogStoreType named(String name) {
     return Arrays.stream(values())
@@ -39,7 +40,7 @@ public enum LogStoreType {
             });
   }
 
-  /** As {@link #named} takes it, in small letters. */
+  /** Returns the lowercase name, as accepted by {@link #named}. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

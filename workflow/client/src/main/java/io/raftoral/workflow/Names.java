@@ -1,15 +1,16 @@
 package io.raftoral.workflow;
 
-/** What may be used as a name of a node or cluster. */
+/** Validates the names of nodes, clusters, labels, workflow types and queries. */
 public final class Names {
   private static final int MAX_LENGTH = 128;
 
   private Names() {}
 
   /**
-   * Returns {@code name}.
+   * Returns {@code name} if it consists of 1 to 128 ASCII letters, digits, dots, underscores and dashes.
    *
-   * @throws ConfigurationException if it cannot be used for {@code what}
+   * @param what the kind of name, for error messages
+   * @throws ConfigurationException if the name is invalid
    */
   public static String check(String what, String name) {
     if (name.isEmpty() || name.length() > MAX_LENGTH) {

@@ -4,17 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node is; see {@link RaftoralNode#health()}.
+ * A snapshot of a node's health; see {@link RaftoralNode#health()}.
  *
- * @param failure why the node serves nothing any more; null while it runs
- * @param leader name of the node that leads, as far as this one knows; null if it knows none
- * @param leads whether that is this node
- * @param caughtUp whether this node has applied everything that was committed when the present leader was elected, and
- *     votes again if it came without its data: until then the other nodes cannot spare one more
- * @param applyLag how many entries are committed, as far as this node knows, that it has not applied yet
- * @param openRuns how many runs have not ended
- * @param blockedRuns how many runs cannot go on here
- * @param stuckRuns how many runs have a thread here that does not come out of the workflow's code
+ * @param failure the reason why the node has stopped serving; null while it is running
+ * @param leader the name of the leader known to this node; null if it knows none
+ * @param leads whether this node is the leader
+ * @param caughtUp whether this node has applied everything that was committed when the current leader was elected and,
+ *     if it lost its data, is voting again. Until then, do not take down another node
+ * @param applyLag the number of entries that this node knows to be committed but has not applied yet
+ * @param openRuns the number of runs that have not ended
+ * @param blockedRuns the number of runs that are blocked on this node
+ * @param stuckRuns the number of runs with a thread on this node that is stuck in workflow code
  * @param problems conditions that currently limit the node; empty if there are none
  */
 public record NodeHealth(
@@ -34,7 +34,7 @@ public record NodeHealth(
     problems = List.copyOf(problems);
   }
 
-  /** The health of a node that reports no problems. */
+  /** Creates a health snapshot without problems. */
   public NodeHealth(
       @Nullable String failure,
       @Nullable String leader,
@@ -49,7 +49,10 @@ public record NodeHealth(
     this(failure, leader, leads, term, caughtUp, appliedIndex, applyLag, openRuns, blockedRuns, stuckRuns, List.of());
   }
 
-  /** Whether the node has neither stopped nor a problem that prevents it from executing workflows. Quorum is not considered. */
+  /**
+   * Returns whether the node is running and has no problem that prevents it from executing workflows. Quorum is not
+   * considered.
+   */
   public boolean available() {
     return failure == null && problems.stream().noneMatch(problem -> problem.severity() == NodeProblem.Severity.UNAVAILABLE);
   }

@@ -1,47 +1,51 @@
 package io.raftoral.workflow;
 
 /**
- * Receives events of a node: one at a time, in their order, on a thread of its own, so that a method may log or open a connection.
- * While one blocks, later events wait. Only {@link #checkpointApplied} is called by the thread that applies, which it must not hold
- * up.
+ * Receives the events of a node. Events are delivered sequentially and in order on a dedicated thread, so a callback
+ * may log or open a connection; blocking delays later events. The exception is {@link #checkpointApplied}, which runs
+ * on the apply thread and must not block.
  */
 public interface NodeListener {
   /** Ignores all events. */
   NodeListener NONE = new NodeListener() {};
 
   /**
-   * This node leads from now on, in {@code term}, and runs all workflows actively. With {@link Owners#EVERY_NODE} this is still told on the
-   * leader alone, while side effects run on all nodes.
+   * Called when this node becomes the leader in {@code term} and starts executing all workflows. With
+   * {@link Owners#EVERY_NODE} it is still called only on the leader, although side effects run on all nodes.
    */
   default void activated(String node, long term) {}
 
-  /** This node does not lead any more, as it did in {@code term}. */
+  /** Called when this node loses the leadership that it held in {@code term}. */
   default void deactivated(String node, long term) {}
 
   /**
-   * A checkpoint, a start or an end of a run was committed and applied on this node, which does nothing else meanwhile: must be quick
-   * and wait for nothing, not even for a log.
+   * Called after a checkpoint, or the start or end of a run, is committed and applied on this node. The node applies
+   * nothing else during the call, so it must be fast and must not block, even for logging.
    */
   default void checkpointApplied(String node, String workflowId, long position, long term) {}
 
-  /** The replica of a run on this node cannot go on. */
+  /** Called with an error message when a run's replica on this node becomes blocked. */
   default void runBlocked(String node, String workflowId, String problem) {}
 
-  /** The replica of a run on this node cannot go on, with all that is known of the problem. Tells its message unless overridden. */
+  /**
+   * Called with full details when a run's replica on this node becomes blocked. By default, passes the message to
+   * {@link #runBlocked(String, String, String)}.
+   */
   default void runBlocked(String node, String workflowId, RunProblem problem) {
     runBlocked(node, workflowId, problem.message());
   }
 
   /**
-   * A run's thread has neither called the engine nor returned for a while: it loops, or blocks outside a side effect.
+   * Called when a run's thread has neither called the engine nor returned for some time. The code is looping, or
+   * blocking outside a side effect.
    *
-   * @param problem of kind {@code STUCK}
+   * @param problem a problem of kind {@code STUCK}
    */
   default void runStuck(String node, String workflowId, RunProblem problem) {}
 
-  /** The node was removed from its cluster, serves nothing any more, and can be closed. */
+  /** Called when this node has been removed from its cluster. It no longer serves requests and can be closed. */
   default void removed(String node) {}
 
-  /** The node stopped by itself, because going on would have been unsafe. */
+  /** Called when this node has stopped itself because continuing would have been unsafe. */
   default void failed(String node, Throwable cause) {}
 }

@@ -4,28 +4,28 @@ import java.nio.file.Path;
 import java.util.SortedMap;
 
 /**
- * Runs nodes: what {@link NodeBuilder} calls. Found as a service, which the artifact {@code raftoral-workflow} brings; not
- * for applications.
+ * Starts and restores nodes on behalf of {@link NodeBuilder}. This is a service provider interface, implemented by the
+ * {@code raftoral-workflow} artifact and not intended for applications.
  */
 public interface NodeProvider {
-  /** See {@link NodeBuilder#start()}. */
+  /** Starts a node; see {@link NodeBuilder#start()}. */
   RaftoralNode start(NodeSettings settings);
 
-  /** Starts a node with its console, which is closed with it. */
+  /** Starts a node with a console, which is closed together with the node. */
   default RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
     throw new UnsupportedOperationException("this provider starts nodes alone, and does not close " + console.url());
   }
 
   /**
-   * Whose data directory is made of a backup.
+   * Identifies the node whose data directory is restored from a backup.
    *
-   * @param members ids of the nodes of the cluster, by name; this one's included
+   * @param members the IDs of the cluster's nodes by name, including this node
    */
   record Restored(Path dataDir, String cluster, String node, SortedMap<String, Long> members) {}
 
-  /** See {@link NodeBuilder#restore}. */
+  /** Restores a backup for a node of a new cluster; see {@link NodeBuilder#restore}. */
   Backup restore(Restored node, Path backup);
 
-  /** See {@link NodeBuilder#rejoin}. */
+  /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);
 }

@@ -14,29 +14,29 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that describes a node, checked: an instance is proof that its parts fit together. What the outside world may
- * still refuse is the port and the directory.
+ * The complete, validated configuration of a node. The settings of an instance are consistent with each other, but the
+ * port or data directory may still turn out to be unavailable.
  *
- * @param listen where to accept connections; port 0 only if the node is alone
- * @param advertise where others reach it
- * @param peers all nodes that found the cluster, by name; empty for one that joins
- * @param join nodes to ask about the cluster that this one joins; empty for a founder
- * @param tls certificates, null for plaintext
- * @param insecure whether plaintext may leave this machine
+ * @param listen the listen address; port 0 is allowed only in a single-node cluster
+ * @param advertise the address at which other nodes and clients reach this node
+ * @param peers the cluster's initial members, by name; empty for a joining node
+ * @param join the nodes to contact in order to join an existing cluster; empty for an initial member
+ * @param tls the source of certificates; null for plaintext
+ * @param insecure whether unencrypted connections to other hosts are allowed
  * @param electionTimeout see {@code NodeBuilder.electionTimeout}
- * @param clientTimeout of the node's own client
- * @param limits of what workflows may use
- * @param maxConcurrentRequests that are under way at once; waits for results are bounded by 16 times as many
- * @param maxClients that are connected at once
+ * @param clientTimeout the request timeout of the node's own client
+ * @param limits the resource limits for workflows
+ * @param maxConcurrentRequests the maximum number of requests in flight; 16 times as many may wait for results
+ * @param maxClients the maximum number of connected clients
  * @param logBytes see {@code NodeBuilder.logBytes}
- * @param logStore how the log is kept
- * @param retention how long runs that are over are kept, null for ever
+ * @param logStore the storage format of the log
+ * @param retention how long finished runs are kept; null for forever
  * @param retentionRules exceptions to {@code retention}
- * @param owners which nodes act for workflows
- * @param labels what some workflows need of a node, and this one has
- * @param interceptors of workflow code and side effects, the first one outermost
- * @param clientInterceptors of the node's own clients
- * @param valueCodec makes of values what is stored, null to store them as they are
+ * @param owners which nodes own workflows
+ * @param labels the node's labels, which workflow types can require
+ * @param interceptors the interceptors for workflow code and side effects; the first is outermost
+ * @param clientInterceptors the interceptors for the node's own clients
+ * @param valueCodec encodes values for storage; null to store them unencoded
  * @param safeMode see {@code NodeBuilder.safeMode}
  */
 public record NodeSettings(
@@ -67,22 +67,28 @@ public record NodeSettings(
     @Nullable ValueCodec valueCodec,
     boolean safeMode) {
 
-  /** More voters than this make every commit slower and nothing safer. */
+  /** The maximum number of initial members. More voters would slow every commit without a practical gain in safety. */
   public static final int MAX_PEERS = 15;
 
-  /** Shorter ones would take an ordinary fsync or collection of garbage for the death of a leader. */
+  /**
+   * The minimum election timeout. With a shorter one, a normal fsync or GC pause would be mistaken for a leader
+   * failure.
+   */
   public static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
-  /** Longer ones would leave the cluster without a leader for minutes. */
+  /** The maximum election timeout. A longer one would leave the cluster without a leader for minutes. */
   public static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(60);
 
-  /** The largest payload that fits the bounds of transport and log. */
+  /** The largest payload, in bytes, that fits within the limits of the transport and the log. */
   public static final int MAX_PAYLOAD_BYTES = 2 << 20;
 
-  /** A rebuilt thread goes through the whole journal; a longer one would take minutes. */
+  /** The highest allowed journal limit. Replaying a longer journal would take minutes. */
   public static final int MAX_JOURNAL = 1_000_000;
 
-  /** A shorter log would be compacted all the time, and the slightest delay of a follower would cost a snapshot. */
+  /**
+   * The minimum {@code logBytes}. A shorter log would be compacted constantly, and even slightly lagging followers
+   * would need a snapshot.
+   */
   public static final long MIN_LOG_BYTES = 1 << 20;
 
   /** A smaller budget would reject starts after a few hundred runs. */
@@ -99,7 +105,7 @@ public record NodeSettings(
    */
   public record RetentionRule(@Nullable String type, @Nullable RunStatus status, Duration period) {}
 
-  /** Copies and checks. */
+  /** Copies the collections and validates the settings. */
   public NodeSettings {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     join = List.copyOf(join);
@@ -136,12 +142,15 @@ public record NodeSettings(
     checkRange("maxClients", maxClients, 1, 1_000_000);
   }
 
-  /** Ids of the nodes: 1, 2, … in the order of their names, so that all nodes agree without being told. */
+  /**
+   * Returns the node IDs of the initial members, numbered from 1 in name order so that all nodes agree without
+   * coordination.
+   */
   public SortedMap<String, Long> ids() {
     return ids(peers.keySet());
   }
 
-  /** Ids of any nodes, whose names come in order. */
+  /** Assigns node IDs, starting at 1, to a sorted set of names. */
   public static SortedMap<String, Long> ids(Set<String> names) {
     SortedMap<String, Long> ids = new TreeMap<>();
     for (String peer : names) {
@@ -150,7 +159,7 @@ public record NodeSettings(
     return ids;
   }
 
-  /** This node's id, if it is a founder. */
+  /** Returns this node's ID. Valid only for an initial member. */
   public long id() {
     return peers.headMap(name).size() + 1L;
   }

@@ -4,24 +4,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node, as it sees itself.
+ * The status that a node reports for itself.
  *
- * @param reachable whether it answered; if not, everything else but name and address is empty
+ * @param reachable whether the node responded; if not, only its name and address are set
  * @param role {@code leader}, {@code follower} or {@code candidate}
- * @param leader name of the leader it follows, null if it knows none
- * @param active whether it leads and has applied all that it needs for that; it acts for all workflows then, unless they have owners
- * @param stateDigest SHA-256 over the replicated state at {@code appliedIndex}, in hexadecimal: equal on all nodes at
- *     equal indexes
- * @param openRuns how many runs have not ended
- * @param freeDiskBytes free space on the disk of its data; -1 if unknown, as for nodes of release 0.1.0
- * @param warnings problems for an operator to solve, in words; empty if all is well
- * @param clockAheadMs how far its clock is ahead of the median of the voters' clocks; null if that is not known
- * @param blockedRuns how many runs have a replica there that cannot go on; 0 for nodes of release 0.1.0
- * @param console address of its console, such as {@code http://127.0.0.1:7180}; null if it has none
- * @param share for which part of the workflows it acts, from 0 to 1; see {@link Owners}
- * @param format what log and state may hold, as a number that rises once every member runs a release that knows a newer one; 0 for
- *     nodes of older releases
- * @param labels what it was started with as {@link NodeBuilder#label}, sorted; empty for nodes of older releases
+ * @param leader the name of the leader known to the node; null if it knows none
+ * @param active whether the node is the leader and has applied everything it needs to serve as such. It then owns all
+ *     workflows, unless they are distributed (see {@link Owners})
+ * @param stateDigest the hexadecimal SHA-256 digest of the replicated state at {@code digestIndex}; it is equal on all
+ *     nodes at the same index
+ * @param openRuns the number of runs that have not ended
+ * @param freeDiskBytes the free space on the node's data disk; -1 if unknown, as for release 0.1.0
+ * @param warnings descriptions of problems that need an operator's attention; empty if there are none
+ * @param clockAheadMs how many milliseconds the node's clock is ahead of the median of the voters' clocks; null if
+ *     unknown
+ * @param blockedRuns the number of runs that are blocked on the node; 0 for release 0.1.0
+ * @param console the URL of the node's console, such as {@code http://127.0.0.1:7180}; null if it has none
+ * @param share the fraction of workflows that the node owns, from 0 to 1; see {@link Owners}
+ * @param format the format version of the log and state, which increases once every member supports a newer one; 0 for
+ *     older releases
+ * @param labels the node's {@linkplain NodeBuilder#label labels}, sorted; empty for older releases
  */
 public record NodeStatus(
     String node,
@@ -46,7 +48,7 @@ public record NodeStatus(
     int format,
     List<String> labels) {
 
-  /** The status of a node that acts for all workflows if it is active, and for none otherwise, and tells neither format nor labels. */
+  /** Creates a status without a format or labels, whose share is 1 if the node is active and 0 otherwise. */
   public NodeStatus(
       String node,
       String address,
@@ -71,7 +73,7 @@ public record NodeStatus(
         endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, active ? 1 : 0, 0, List.of());
   }
 
-  /** The status of a node that does not know how its clock is, and has no console. */
+  /** Creates a status without a clock offset, blocked runs or a console. */
   public NodeStatus(
       String node,
       String address,
@@ -99,7 +101,7 @@ public record NodeStatus(
     labels = List.copyOf(labels);
   }
 
-  /** The status of a node that reports neither disk nor warnings. */
+  /** Creates a status without free disk space or warnings. */
   public NodeStatus(
       String node,
       String address,

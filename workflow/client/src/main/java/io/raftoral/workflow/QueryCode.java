@@ -2,13 +2,16 @@ package io.raftoral.workflow;
 
 import org.jspecify.annotations.Nullable;
 
-/** Answers a query from a run's committed state. Changes nothing, and runs on whichever node was asked. */
+/**
+ * A query handler, which reads a run's committed state. It must not modify anything, and runs on the node that receives
+ * the query.
+ */
 @FunctionalInterface
 public interface QueryCode<A extends @Nullable Object, R extends @Nullable Object> {
   /**
-   * Answers the query.
+   * Computes the result of the query.
    *
-   * @throws Exception refuses the query with the exception's message
+   * @throws Exception to refuse the query with the exception's message
    */
   R answer(RunState run, A argument) throws Exception;
 }

@@ -6,18 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a queue is, and does.
+ * The limits and current state of a queue.
  *
- * @param paused whether nothing begins at present
- * @param draining whether it takes no more runs
- * @param waiting how many runs wait
- * @param running how many have begun and not ended
- * @param begun how many have begun since the queue was created
- * @param begunPerSecond how many began in a second, over the last {@link #RATE_WINDOW}
- * @param oldest since when the one waits that waits for longest; null if none waits
- * @param places those that run, at most {@value #MAX_PLACES}, the eldest first; none in a list of queues
- * @param waits those that wait for longest, at most {@value #MAX_PLACES}, in the order in which they came; none in a list of queues
- * @param revision stands for what people have set, for {@link Queues#ifUnchanged}
+ * @param paused whether dispatching is paused
+ * @param draining whether the queue refuses new runs
+ * @param waiting the number of queued runs
+ * @param running the number of runs that have started and not ended
+ * @param begun the number of runs started since the queue was created
+ * @param begunPerSecond the average number of starts per second over the last {@link #RATE_WINDOW}
+ * @param oldest when the oldest waiting entry was queued; null if none is waiting
+ * @param places up to {@value #MAX_PLACES} permit holders, oldest first; empty in a list of queues
+ * @param waits up to {@value #MAX_PLACES} of the longest-waiting entries, in arrival order; empty in a list of queues
+ * @param revision identifies the queue's current settings, for {@link Queues#ifUnchanged}
  */
 public record QueueDescription(
     String name,
@@ -33,10 +33,10 @@ public record QueueDescription(
     List<QueuePlace> places,
     List<QueueWait> waits,
     String revision) {
-  /** How many places, and how many of those that wait, there are at most in a description. */
+  /** The maximum number of permit holders, and of waiting entries, in a description. */
   public static final int MAX_PLACES = 100;
 
-  /** Over which time the rate is measured: ten whole seconds, or as many as the queue is old. */
+  /** The window over which the start rate is measured: ten whole seconds, or less for a newer queue. */
   public static final Duration RATE_WINDOW = Duration.ofSeconds(10);
 
   /** Copies the lists. */

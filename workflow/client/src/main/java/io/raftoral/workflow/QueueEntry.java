@@ -3,31 +3,33 @@ package io.raftoral.workflow;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where a run waits for its turn; see {@link StartOptions#withQueue(QueueEntry)}.
+ * Specifies the queue, concurrency key and priority with which a run or side effect requests a permit; see
+ * {@link StartOptions#withQueue(QueueEntry)}.
  *
- * @param queue the name of the queue, which has to be there: see {@link Queues#put}
- * @param key whose run it is, such as a customer's id, of at most {@value #MAX_KEY_BYTES} bytes; empty for nobody's. Keys take turns,
- *     and a queue may limit how many runs of one key there are at a time
- * @param priority from {@value #FIRST}, which goes first, to {@value #LAST}
- * @param deduplicationKey while a run waits under it, a start of another one with the same is refused; empty for none
+ * @param queue the name of an existing queue; see {@link Queues#put}
+ * @param key the concurrency key, such as a customer ID, of at most {@value #MAX_KEY_BYTES} bytes; empty for none. Keys
+ *     are served round-robin, and a queue can limit the number of concurrent runs per key
+ * @param priority from {@value #FIRST} (served first) to {@value #LAST} (served last)
+ * @param deduplicationKey while a run is queued under this key, other starts with the same key are refused; empty for
+ *     none
  */
 public record QueueEntry(String queue, String key, int priority, String deduplicationKey) {
-  /** The priority that goes first. */
+  /** The highest priority, which is served first. */
   public static final int FIRST = 1;
 
-  /** The priority that goes last. */
+  /** The lowest priority, which is served last. */
   public static final int LAST = 9;
 
-  /** The priority of those who say nothing. */
+  /** The default priority. */
   public static final int DEFAULT_PRIORITY = 5;
 
-  /** How long a queue's name may be, in bytes of UTF-8. */
+  /** The maximum length of a queue name, in bytes of UTF-8. */
   public static final int MAX_NAME_BYTES = 100;
 
-  /** How long a key may be, in bytes of UTF-8. */
+  /** The maximum length of a concurrency key or deduplication key, in bytes of UTF-8. */
   public static final int MAX_KEY_BYTES = 256;
 
-  /** Checks lengths and the priority. */
+  /** Validates the lengths and the priority. */
   public QueueEntry {
     checkName(queue);
     check("a key", key);
@@ -37,27 +39,27 @@ public record QueueEntry(String queue, String key, int priority, String deduplic
     }
   }
 
-  /** Nobody's, with priority {@value #DEFAULT_PRIORITY}. */
+  /** Returns an entry for the named queue, with no keys and priority {@value #DEFAULT_PRIORITY}. */
   public static QueueEntry in(String queue) {
     return new QueueEntry(queue, "", DEFAULT_PRIORITY, "");
   }
 
-  /** The same with another {@code key}. */
+  /** Returns a copy with the given concurrency key. */
   public QueueEntry withKey(String changed) {
     return new QueueEntry(queue, changed, priority, deduplicationKey);
   }
 
-  /** The same with another {@code priority}. */
+  /** Returns a copy with the given priority, from {@value #FIRST} (served first) to {@value #LAST}. */
   public QueueEntry withPriority(int changed) {
     return new QueueEntry(queue, key, changed, deduplicationKey);
   }
 
-  /** The same with another {@code deduplicationKey}. */
+  /** Returns a copy with the given deduplication key. */
   public QueueEntry withDeduplicationKey(String changed) {
     return new QueueEntry(queue, key, priority, changed);
   }
 
-  /** Refuses what cannot be the name of a queue. */
+  /** Throws if the queue name is invalid. */
   static void checkName(String name) {
     check("the name of a queue", name, MAX_NAME_BYTES);
     if (name.isBlank()) {

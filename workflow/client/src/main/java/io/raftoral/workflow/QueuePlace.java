@@ -3,11 +3,11 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * A run that a queue has let begin and that has not ended, or a side effect that it has let run and that has not returned.
+ * A permit of a queue, held by an active run or by a side effect in flight.
  *
- * @param run number of the run
- * @param effect name of the side effect, empty if the run itself has the place
- * @param key whose it is; empty for nobody's
- * @param since when it began
+ * @param run the run number
+ * @param effect the name of the side effect; empty if the run itself holds the permit
+ * @param key the concurrency key; empty for none
+ * @param since when the run or side effect started
  */
 public record QueuePlace(String workflowId, long run, String effect, String key, Instant since) {}

@@ -3,12 +3,12 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * A run, or a side effect, that waits in a queue.
+ * A run or side effect that is waiting in a queue for a permit.
  *
- * @param run number of the run
- * @param effect name of the side effect, empty if the run itself waits
- * @param key whose it is; empty for nobody's
- * @param priority as in {@link QueueEntry#priority}
- * @param since when the run was started, or the side effect has asked
+ * @param run the run number
+ * @param effect the name of the side effect; empty if the run itself is waiting
+ * @param key the concurrency key; empty for none
+ * @param priority the {@linkplain QueueEntry#priority priority}
+ * @param since when the run was queued, or the side effect requested a permit
  */
 public record QueueWait(String workflowId, long run, String effect, String key, int priority, Instant since) {}

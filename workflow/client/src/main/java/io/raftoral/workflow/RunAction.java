@@ -3,11 +3,11 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * What somebody has done to a run; see {@link RaftoralClient#actingFor}.
+ * An audit record of an operation that a user performed on a run; see {@link RaftoralClient#actingFor}.
  *
- * @param at on the cluster's clock
+ * @param at the cluster time of the operation
  * @param kind {@code signal}, {@code update}, {@code cancel}, {@code terminate} or {@code restart}
- * @param about the name of the signal or update, or the reason; empty if there is none
- * @param by who, as the client has named him
+ * @param about the name of the signal or update, or the reason given; empty if there is none
+ * @param by the user name that the client supplied
  */
 public record RunAction(Instant at, String kind, String about, String by) {}

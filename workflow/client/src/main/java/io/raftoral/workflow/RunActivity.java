@@ -10,22 +10,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one branch of an open run does, or waits for. All times are the group's.
+ * Describes what one branch of an open run is executing or waiting for. All times are in cluster time.
  *
- * @param branch the path of the branch, as in {@link HistoryEntry}; empty for the main one
- * @param kind "effect"; "retry", an effect that failed and will be tried again; "timer", "signal", "child", "condition" and
- *     "branches", which it waits for; "queue", in which it waits for its turn; "memory", if it waits for the memory budget;
- *     "compute" and "code", which it runs; "blocked", if it cannot go on. Later releases may have more
- * @param name of the effect, signal, child, queue or computation; empty for other kinds
- * @param attempt of the effect, from 1: the one that runs, or that comes next; 0 for other kinds
- * @param since when that began
- * @param until when the attempt is interrupted, the effect tried again, or the waiting over; null if no time is set
- * @param node that runs it; empty if no node needs to, since the run sleeps, or if it is not known
- * @param failingSince when the first attempt began, if one has failed
- * @param error what the last attempt failed with, or what blocks the run; empty if nothing did
- * @param reportedAt when the effect reported progress last, null if it has not
- * @param reported JSON of what it reported then, cut after {@value #MAX_REPORTED} bytes; null if it has not, in lists, and from nodes of
- *     older releases
+ * @param branch the branch path, as in {@link HistoryEntry}; empty for the main branch
+ * @param kind "effect", "compute" or "code" while executing; "retry" while a failed side effect
+ *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches"
+ *     while waiting for one of those; "queue" while waiting for a permit; "memory" while waiting for the
+ *     memory budget; or "blocked". Later releases may add kinds
+ * @param name the name of the side effect, signal, child, queue or computation; empty for other kinds
+ * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for other kinds
+ * @param since when this activity started
+ * @param until when the attempt times out, the retry is due or the wait ends; null if there is no such time
+ * @param node the node that executes the branch; empty if the run is suspended or the node is unknown
+ * @param failingSince when the first attempt started, if an attempt has failed
+ * @param error the last attempt's error, or what blocks the run; empty if there is none
+ * @param reportedAt when the side effect last reported progress; null if it has not
+ * @param reported the last progress report as JSON, truncated to {@value #MAX_REPORTED} bytes; null if there is none,
+ *     in lists, and from nodes of older releases
  */
 public record RunActivity(
     String branch,
@@ -39,13 +40,13 @@ public record RunActivity(
     String error,
     @Nullable Instant reportedAt,
     @Nullable String reported) {
-  /** How much of an error there is, in characters. The journal has all of it. */
+  /** The maximum length of {@code error}, in characters. The journal contains the full error. */
   public static final int MAX_ERROR = 500;
 
-  /** How much of a report there is. */
+  /** The maximum size of {@code reported}, in bytes. */
   public static final int MAX_REPORTED = 4 << 10;
 
-  /** An activity of which nothing is known that was reported. */
+  /** Creates an activity without a progress value. */
   public RunActivity(
       String branch,
       String kind,
@@ -60,15 +61,16 @@ public record RunActivity(
     this(branch, kind, name, attempt, since, until, node, failingSince, error, reportedAt, null);
   }
 
-  /** The same with what was reported. */
+  /** Returns a copy with the given progress value. */
   public RunActivity withReported(@Nullable String json) {
     return new RunActivity(branch, kind, name, attempt, since, until, node, failingSince, error, reportedAt, json);
   }
 
   /**
-   * Since when the run should have made progress and has not: an effect runs that reports nothing, or fails again and again, or
-   * the run's code does not come to an end, or cannot go on. Null while it waits for a time, a signal, a child, a queue permit or its
-   * branches, unless that wait is deadlocked or names a queue that does not exist.
+   * Returns the time since which this branch has made no progress, or null if it is waiting normally. A branch makes no
+   * progress while a side effect runs without reporting or keeps failing, or while its code does not finish or is
+   * blocked. Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is deadlocked or
+   * names a queue that does not exist.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
@@ -85,13 +87,16 @@ public record RunActivity(
     return (kind.equals("child") || kind.equals("queue")) && failingSince == null && !error.isEmpty();
   }
 
-  /** Whether that is at least so long ago. */
+  /** Returns whether this branch has made no progress for at least the given duration; see {@link #stuckSince}. */
   public boolean isStuckFor(Duration time, Instant now) {
     Instant stuck = stuckSince();
     return stuck != null && Duration.between(stuck, now).compareTo(time) >= 0;
   }
 
-  /** What says most about a run: the branch that is stuck for longest, or else one that waits for something from outside. */
+  /**
+   * Returns the most informative of a run's activities: the one stuck for longest, or else one that is not merely
+   * waiting for other branches.
+   */
   public static Optional<RunActivity> foremost(List<RunActivity> ofBranches) {
     return ofBranches.stream()
         .min(
@@ -99,7 +104,7 @@ public record RunActivity(
                 .thenComparing(activity -> activity.kind.equals("branches")));
   }
 
-  /** All of it as one line, for people. */
+  /** Formats the activity with all its details as one human-readable line. */
   public String text() {
     StringBuilder text = new StringBuilder(branch.isEmpty() ? "" : "branch " + branch + " ").append(brief());
     if (kind.equals("blocked")) {
@@ -119,7 +124,7 @@ public record RunActivity(
     return isBlockedWait() ? text.append(": ").append(error).toString() : text.toString();
   }
 
-  /** What it does, without since when and where. */
+  /** Returns a short description of the activity, without its start time or node. */
   public String brief() {
     return switch (kind) {
       case "effect" -> "runs effect " + name + (attempt > 1 ? ", attempt " + attempt : "");

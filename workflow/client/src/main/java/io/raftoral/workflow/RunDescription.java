@@ -5,28 +5,27 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run in full, as one replica has it. Payloads are JSON. Values that are too long together for one answer are cut, and say so;
- * each can be queried by itself.
+ * The details of a run, as stored on one replica. Payloads are JSON. If the values together are too large for one
+ * response, they are truncated and marked as such; each can still be queried individually.
  *
- * @param result null unless it completed
- * @param failureType class name of the exception it failed with, null unless it failed
- * @param failureMessage that exception's message
- * @param variables the replicated variables, in the order of their first assignment
- * @param journal the newest checkpoints, oldest first; at most {@value #MAX_JOURNAL}, fewer if they are large
- * @param problem what blocks the run at the replica that answered, null if nothing does
- * @param failureTrace that exception's stack trace, with its causes; null unless it failed
- * @param activities what its branches do now, the main one first, at most {@value #MAX_ACTIVITIES}; empty if it has ended,
- *     or if the node that answered does not run its code
- * @param headers in the order of their names; see {@link StartOptions#withHeader}
- * @param previous number of the run of the same id that it continues; 0 if it continues none
- * @param divergences nodes on which its code did something else than was recorded, now or earlier
- * @param signals names of signals and updates that it was sent and has not received yet, the eldest first, at most {@value
- *     #MAX_SIGNALS}
- * @param parent id of the workflow that has started it as a child; empty if none has, or if that one is no longer kept
- * @param owner name of the node that acts for it, and runs its side effects; null if it has ended, if no node does at present, or if
- *     the one that answered is of release 0.2.0 or older
- * @param actions what people have done to it, the eldest first, as far as their clients {@linkplain RaftoralClient#actingFor have named
- *     them}; the newest {@value #MAX_ACTIONS}
+ * @param result the run's result; null unless it completed
+ * @param failureType the class name of the exception that failed the run; null unless it failed
+ * @param failureMessage the message of that exception
+ * @param variables the replicated variables, in order of first assignment
+ * @param journal the most recent checkpoints, oldest first; at most {@value #MAX_JOURNAL}, or fewer if they are large
+ * @param problem what blocks the run on the responding node; null if it is not blocked
+ * @param failureTrace the exception's stack trace, including causes; null unless the run failed
+ * @param activities the current activities of up to {@value #MAX_ACTIVITIES} branches, main branch first; empty if the
+ *     run has ended or the responding node does not execute its code
+ * @param headers the run's headers, sorted by name; see {@link StartOptions#withHeader}
+ * @param previous the number of the run with the same ID that this one continues; 0 if there is none
+ * @param divergences the nodes on which the code diverges, or has diverged, from the journal
+ * @param signals the names of up to {@value #MAX_SIGNALS} pending signals and updates, oldest first
+ * @param parent the parent's workflow ID; empty if there is no parent or it is no longer retained
+ * @param owner the name of the node that owns the run and executes its side effects; null if the run has ended or
+ *     currently has no owner, or if the responding node runs release 0.2.0 or older
+ * @param actions the latest {@value #MAX_ACTIONS} operations {@linkplain RaftoralClient#actingFor attributed to a
+ *     user}, oldest first
  */
 public record RunDescription(
     RunSummary summary,
@@ -47,19 +46,19 @@ public record RunDescription(
     @Nullable String owner,
     List<RunAction> actions) {
 
-  /** The most checkpoints that are listed. */
+  /** The maximum number of checkpoints in a description. */
   public static final int MAX_JOURNAL = 200;
 
-  /** The most signals that are listed. */
+  /** The maximum number of pending signals in a description. */
   public static final int MAX_SIGNALS = 100;
 
-  /** The most branches that are listed. */
+  /** The maximum number of branch activities in a description. */
   public static final int MAX_ACTIVITIES = 100;
 
-  /** The most actions that are listed. */
+  /** The maximum number of user actions in a description. */
   public static final int MAX_ACTIONS = 100;
 
-  /** A run of which is not known who acts for it. */
+  /** Creates a description without an owner or user actions. */
   public RunDescription(
       RunSummary summary,
       String input,
@@ -81,7 +80,7 @@ public record RunDescription(
         divergences, signals, parent, null, List.of());
   }
 
-  /** A run without headers, of which is not known what it does. */
+  /** Creates a description without activities, headers or the components that follow them. */
   public RunDescription(
       RunSummary summary,
       String input,
@@ -97,7 +96,7 @@ public record RunDescription(
         List.of(), List.of(), "");
   }
 
-  /** A run without headers and without the trace of a failure. */
+  /** Creates a description without a failure trace or the components that follow it. */
   public RunDescription(
       RunSummary summary,
       String input,
@@ -110,7 +109,7 @@ public record RunDescription(
     this(summary, input, result, failureType, failureMessage, variables, journal, problem, null);
   }
 
-  /** The same run, for which this node acts. */
+  /** Returns a copy with the given owner. */
   public RunDescription withOwner(@Nullable String node) {
     return new RunDescription(
         summary, input, result, failureType, failureMessage, variables, journal, problem, failureTrace, activities, headers, previous,
@@ -118,11 +117,12 @@ public record RunDescription(
   }
 
   /**
-   * One position of the journal.
+   * The operation recorded at one position of the journal.
    *
-   * @param kind the operation, such as {@code assign} or {@code effect}
-   * @param value JSON, or the failure's trace
-   * @param term of the leader that computed it; where workflows have {@link Owners}, the epoch of its owner
+   * @param kind the kind of operation, such as {@code assign} or {@code effect}
+   * @param value the outcome as JSON, or the stack trace of a failure
+   * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if workflows are
+   *     distributed (see {@link Owners})
    */
   public record Checkpoint(long position, String kind, String name, String value, long term) {}
 }

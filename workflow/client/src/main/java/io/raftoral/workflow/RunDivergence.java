@@ -3,9 +3,9 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * A node on which the code of a run did something else than its journal has. It stays with the run.
+ * Records that a run's code diverged from its journal on a node. The record is retained with the run.
  *
- * @param at when the node noticed it, the last time if that was more than once
- * @param problem of kind {@code DIVERGED}
+ * @param at when the node most recently detected the divergence
+ * @param problem a problem of kind {@code DIVERGED}
  */
 public record RunDivergence(String node, Instant at, RunProblem problem) {}

@@ -7,23 +7,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which runs to list; all conditions have to hold. The {@code with…} methods return a changed copy.
+ * Selects the runs to list. A run must match all conditions, and a null condition matches every run. The {@code with…}
+ * methods return a modified copy.
  *
- * @param type only runs of this type, null for all
- * @param status only runs with this status, null for all
- * @param startedFrom only runs that were started then or later, null for all
- * @param startedBefore only runs that were started before that, null for all
- * @param variables only runs whose replicated variables meet these conditions. To be found by a value, a
- *     workflow assigns it to a variable. At most {@value #MAX_VARIABLES}
- * @param pageSize the most runs in one answer, 1 to 1000
- * @param pageToken {@link RunPage#nextPageToken} of the last page, empty for the beginning
- * @param stuckFor only runs that {@linkplain RunActivity#stuckSince should have made progress} for so long and have not,
- *     null for all
- * @param workflowId only runs of this id, the oldest first; null for all
- * @param diverged only runs whose code {@linkplain RunDescription#divergences did something else} on a node than was recorded
- * @param newest only the newest run of each id: workflows as they stand now, without runs that were restarted or have continued
- * @param changed only open runs that have taken the new way at this {@linkplain WorkflowContext#changed changed place}, null for all
- * @param unchanged only open runs that had passed this changed place before and go the old way, null for all
+ * @param type the workflow type name
+ * @param status the run status
+ * @param startedFrom the earliest start time, inclusive
+ * @param startedBefore the latest start time, exclusive
+ * @param variables up to {@value #MAX_VARIABLES} conditions on replicated variables. To make a value filterable, assign
+ *     it to a variable
+ * @param pageSize the maximum number of runs per page, 1 to 1000
+ * @param pageToken the previous page's {@link RunPage#nextPageToken}; empty for the first page
+ * @param stuckFor the minimum time for which a run has been {@linkplain RunActivity#stuckSince stuck}
+ * @param workflowId the workflow ID, whose runs are listed oldest first
+ * @param diverged whether to list only runs whose code {@linkplain RunDescription#divergences diverged} from the
+ *     journal on a node
+ * @param newest whether to list only the latest run of each workflow ID, omitting runs that were restarted or continued
+ *     as new
+ * @param changed a {@linkplain WorkflowContext#changed change ID}; selects open runs that execute the new code of that
+ *     change
+ * @param unchanged a change ID; selects open runs that passed that point before the change and execute the old code
  */
 public record RunFilter(
     @Nullable String type,
@@ -39,16 +42,16 @@ public record RunFilter(
     boolean newest,
     @Nullable String changed,
     @Nullable String unchanged) {
-  /** The most runs in one answer. */
+  /** The maximum number of runs per page. */
   public static final int MAX_PAGE_SIZE = 1000;
 
-  /** The most conditions on variables. */
+  /** The maximum number of conditions on variables. */
   public static final int MAX_VARIABLES = 16;
 
-  /** All runs, a hundred on each page. */
+  /** A filter that matches all runs, with 100 per page. */
   public static final RunFilter ALL = new RunFilter(null, null, 100, "");
 
-  /** Copies {@code variables} and checks the ranges. */
+  /** Copies {@code variables} and validates the ranges. */
   public RunFilter {
     variables = List.copyOf(variables);
     if (pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
@@ -66,7 +69,7 @@ public record RunFilter(
     }
   }
 
-  /** A filter for all runs of each id. */
+  /** Creates a filter without the {@code newest}, {@code changed} and {@code unchanged} conditions. */
   public RunFilter(
       @Nullable String type,
       @Nullable RunStatus status,
@@ -81,7 +84,7 @@ public record RunFilter(
     this(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, false, null, null);
   }
 
-  /** A filter for runs of all ids, whatever has become of them. */
+  /** Creates a filter by type, status, start time and variables. */
   public RunFilter(
       @Nullable String type,
       @Nullable RunStatus status,
@@ -93,35 +96,38 @@ public record RunFilter(
     this(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, null, null, false);
   }
 
-  /** A filter by type and status alone. */
+  /** Creates a filter by type and status. */
   public RunFilter(@Nullable String type, @Nullable RunStatus status, int pageSize, String pageToken) {
     this(type, status, null, null, List.of(), pageSize, pageToken);
   }
 
-  /** A filter for runs of this type; that of a class is its simple name, unless it is given another. */
+  /**
+   * Returns a copy that selects runs of the named workflow type. For a workflow class, the name defaults to its simple
+   * name.
+   */
   public RunFilter withType(String name) {
     return new RunFilter(name, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for runs with this status. */
+  /** Returns a copy that selects runs with the given status. */
   public RunFilter withStatus(RunStatus wanted) {
     return new RunFilter(type, wanted, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for runs that were started in {@code [from, before)}; null leaves a side open. */
+  /** Returns a copy that selects runs started in {@code [from, before)}. A null bound is unlimited. */
   public RunFilter withStarted(@Nullable Instant from, @Nullable Instant before) {
     return new RunFilter(type, status, from, before, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter with these conditions on variables, in place of its own. */
+  /** Returns a copy with all variable conditions replaced by the given ones. */
   public RunFilter withVariables(List<VariableCondition> conditions) {
     return new RunFilter(type, status, startedFrom, startedBefore, conditions, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
   /**
-   * A filter with one more condition, such as {@code where("cents", Comparison.AT_LEAST, "10000")}.
+   * Returns a copy with an additional variable condition, such as {@code where("cents", Comparison.AT_LEAST, "10000")}.
    *
-   * @param json the value; strings need quotes
+   * @param json the value to compare with, as JSON; strings must be quoted
    */
   public RunFilter where(String variable, VariableCondition.Comparison comparison, String json) {
     List<VariableCondition> more = new ArrayList<>(variables);
@@ -129,57 +135,68 @@ public record RunFilter(
     return withVariables(more);
   }
 
-  /** A filter for the page that follows {@code page}. */
+  /** Returns a copy that requests the page after {@code page}. */
   public RunFilter after(RunPage page) {
     return withPageToken(page.nextPageToken());
   }
 
-  /** A filter for the page with this token, empty for the first one. */
+  /** Returns a copy that requests the page with the given token, or the first page if it is empty. */
   public RunFilter withPageToken(String token) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, token, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for pages of this size. */
+  /** Returns a copy with the given page size. */
   public RunFilter withPageSize(int size) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, size, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for runs that should have made progress for so long, and have not; see {@link RunActivity#stuckSince}. */
+  /**
+   * Returns a copy that selects runs that have been stuck for at least the given duration; see
+   * {@link RunActivity#stuckSince}.
+   */
   public RunFilter withStuckFor(Duration time) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, time, workflowId, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for the runs of an id: those that continue one another, were restarted, or were started again. */
+  /**
+   * Returns a copy that selects all runs of one workflow ID, including those created by continue-as-new, restarts and
+   * ID reuse.
+   */
   public RunFilter withWorkflowId(String id) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, id, diverged, newest, changed, unchanged);
   }
 
-  /** A filter for runs whose code did something else on a node than was recorded; see {@link RunDescription#divergences}. */
+  /**
+   * Returns a copy that selects runs whose code diverged from the journal on a node; see
+   * {@link RunDescription#divergences}.
+   */
   public RunFilter withDiverged() {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, true, newest, changed, unchanged);
   }
 
-  /** A filter for workflows as they stand now: the newest run of each id. */
+  /** Returns a copy that selects only the latest run of each workflow ID. */
   public RunFilter withNewest() {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, true, changed, unchanged);
   }
 
   /**
-   * A filter for open runs that have taken the new way at a {@linkplain WorkflowContext#changed changed place}: while there are any, the
-   * code has to go on asking there.
+   * Returns a copy that selects open runs executing the new code of a {@linkplain WorkflowContext#changed code change}.
+   * While any exist, the version check must stay in the code.
    */
   public RunFilter withChanged(String changeId) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changeId, unchanged);
   }
 
   /**
-   * A filter for open runs that had passed a {@linkplain WorkflowContext#changed changed place} before it was changed: while there are
-   * any, what was there before has to stay in the code. Runs of which the node cannot tell are among them, since their code is missing
-   * or has diverged. To find that out, the code of each open run goes through its journal, which takes its time if there are many: none is left if the last page is reached without any, as {@link
-   * RaftoralClient#stream} does.
+   * Returns a copy that selects open runs executing the old code of a {@linkplain WorkflowContext#changed code change}.
+   * While any exist, the old code must stay. Runs that the node cannot classify, because their code is missing or has
+   * diverged, are included.
    *
-   * <p>The request is refused with code {@code BAD_REQUEST} if the code of a node has not come to a place of this id since that node began:
-   * the id is wrong, the node has older code, or no run has come there yet.
+   * <p>The node replays every open run to evaluate this filter, which is slow if there are many. Conclude that no run
+   * is left only after reading all pages, as {@link RaftoralClient#stream} does.
+   *
+   * <p>The request is refused with code {@code BAD_REQUEST} if a node has not encountered this change ID since it
+   * started. In that case the ID is wrong, the node has older code, or no run has reached the change yet.
    */
   public RunFilter withUnchanged(String changeId) {
     return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, changeId);

@@ -8,15 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of runs that were found.
+ * A page of search results; see {@link RaftoralClient#search}.
  *
- * @param nextPageToken the next page; empty if there is none
- * @param total how many runs match in all; {@link #UNKNOWN} if each has to be looked at for that
- * @param examined how many runs were looked at for this page
- * @param index the answering node's index
- * @param failures why those that match have ended without a result, the most frequent errors first, at most 50; empty where the total
- *     is not known
- * @param groups those that match by what was asked for, the largest first, at most 50
+ * @param nextPageToken the token of the next page; empty on the last page
+ * @param total the total number of matching runs; {@link #UNKNOWN} if counting would require scanning every run
+ * @param examined the number of runs examined for this page
+ * @param index the state of the responding node's search index
+ * @param failures up to 50 errors with which matching runs ended, most frequent first; empty if the total is unknown
+ * @param groups up to 50 groups of matching runs, by {@link RunSearch#groupBy}, largest first
  */
 public record RunMatches(
     List<Match> matches,
@@ -26,16 +25,17 @@ public record RunMatches(
     IndexState index,
     List<FailureCount> failures,
     List<Group> groups) {
-  /** In place of a total. */
+  /** The value of {@code total} when the number of matches is unknown. */
   public static final long UNKNOWN = -1;
 
   /**
-   * A run that was found.
+   * A run that matches a search.
    *
-   * @param parent id of the run that has started it as a child; empty if none has
-   * @param failure why it ended without a result, as the exception's class and message, or the reason of who ended it; empty if it
-   *     has not
-   * @param values what its type makes {@linkplain WorkflowType#withSearchable searchable}, as JSON by name, in the type's order
+   * @param parent the parent's workflow ID; empty if there is no parent
+   * @param failure the exception's class and message, or the reason given for ending the run, if it ended without a
+   *     result; otherwise empty
+   * @param values the run's {@linkplain WorkflowType#withSearchable search attributes} as JSON by name, in declaration
+   *     order
    */
   public record Match(RunSummary run, String parent, String failure, Map<String, String> values) {
     /** Copies {@code values}. */
@@ -43,22 +43,22 @@ public record RunMatches(
       values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     }
 
-    /** A run of which is not known why it ended. */
+    /** Creates a match without a failure or search attributes. */
     public Match(RunSummary run, String parent) {
       this(run, parent, "", Map.of());
     }
   }
 
   /**
-   * Runs that have something in common.
+   * Aggregate counts for matching runs that have the same value of the grouping attribute.
    *
-   * @param value JSON of the searchable value, or a text with type and version; empty for runs that have none
-   * @param failed how many of them failed or timed out
-   * @param tookMs how long those that completed took on average; -1 if none has
+   * @param value the search attribute as JSON, or a string with the type and version; empty for runs without a value
+   * @param failed the number of runs that failed or timed out
+   * @param tookMs the average duration of the completed runs, in milliseconds; -1 if none has completed
    */
   public record Group(String value, long runs, long open, long failed, long tookMs) {}
 
-  /** How many runs ended with errors that differ in their numbers alone. */
+  /** The number of runs that ended with the same error, ignoring any numbers in the error message. */
   public record FailureCount(String failure, long runs) {}
 
   /**
@@ -84,7 +84,7 @@ public record RunMatches(
     groups = List.copyOf(groups);
   }
 
-  /** A page of runs whose errors were not counted. */
+  /** Creates a page without failure counts or groups. */
   public RunMatches(List<Match> matches, String nextPageToken, long total, long examined, IndexState index) {
     this(matches, nextPageToken, total, examined, index, List.of(), List.of());
   }

@@ -3,8 +3,8 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * A page of a list of runs, in the order in which they are stored.
+ * One page of a run listing, in storage order.
  *
- * @param nextPageToken the next page, for {@link RunFilter#withPageToken}; empty if the list is over
+ * @param nextPageToken the token of the next page, for {@link RunFilter#withPageToken}; empty on the last page
  */
 public record RunPage(List<RunSummary> runs, String nextPageToken) {}

@@ -4,21 +4,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run's replica on one node.
+ * The state of a run's replica on one node.
  *
- * @param problem what blocks it there, null if nothing does
- * @param threads those that work for the run there, if they were {@linkplain RaftoralClient#threads asked for}; none unless it is
- *     active
- * @param position how far its main branch is: the last position of its journal, or that before which it is blocked; 0 if it
- *     has none, or does not say
+ * @param problem what blocks the replica; null if it is not blocked
+ * @param threads the run's threads on the node, if {@linkplain RaftoralClient#threads requested}; empty unless the
+ *     replica is active
+ * @param position the last journal position of the main branch, or the position before which it is blocked; 0 if there
+ *     is none or it is not reported
  */
 public record RunReplica(String node, State state, @Nullable RunProblem problem, List<RunThread> threads, long position) {
-  /** A replica of which is not known how far it is. */
+  /** Creates a replica state without a position. */
   public RunReplica(String node, State state, @Nullable RunProblem problem, List<RunThread> threads) {
     this(node, state, problem, threads, 0);
   }
 
-  /** A replica whose threads were not asked for. */
+  /** Creates a replica state without threads or a position. */
   public RunReplica(String node, State state, @Nullable RunProblem problem) {
     this(node, state, problem, List.of());
   }
@@ -28,21 +28,26 @@ public record RunReplica(String node, State state, @Nullable RunProblem problem,
     threads = List.copyOf(threads);
   }
 
-  /** What a node does about a run. */
+  /** The role or condition of a run's replica on a node. */
   public enum State {
-    /** The node did not answer in time. */
+    /** The node did not respond in time. */
     UNREACHABLE,
-    /** The node does not know the run, or is of a later release and reports a state that this one does not know. */
+    /**
+     * The node does not know the run, or runs a later release and reported a state that this release does not
+     * recognize.
+     */
     UNKNOWN,
-    /** The node runs it actively. */
+    /** The node owns and executes the run. */
     ACTIVE,
-    /** The node follows the active one. */
+    /** The node executes a shadow that follows the owner's journal. */
     SHADOW,
-    /** The node keeps its journal without running its code, because of {@link Standby#COLD} or an operator's skip. */
+    /**
+     * The node stores the journal without executing the code, because of {@link Standby#COLD} or an operator's skip.
+     */
     COLD,
-    /** The run sleeps, and has no thread on any node. */
+    /** The run is suspended and has no thread on any node. */
     ASLEEP,
-    /** The run cannot go on there; see {@link #problem}. */
+    /** The run is blocked on this node; see {@link RunReplica#problem}. */
     BLOCKED,
     /** The run has ended. */
     ENDED

@@ -5,21 +5,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which runs to find, and in which order; see {@link RaftoralClient#search}. All conditions have to hold. The {@code with…}
- * methods return a changed copy.
+ * The conditions and sort order of a search; see {@link RaftoralClient#search}. A run must match all conditions, and a
+ * null or empty condition matches every run. The {@code with…} methods return a modified copy.
  *
- * @param filter conditions, size and token of the page
- * @param statuses only runs with one of these; empty for all
- * @param idPrefix only runs whose id begins so; empty for all
- * @param endedFrom only runs that ended then or later, null for all
- * @param endedBefore only runs that ended before that, null for all
- * @param parent only children of the run with this id; empty for all
- * @param text only runs whose id, or one of whose {@linkplain WorkflowType#withSearchable searchable} values, has this in it, whatever its
- *     case; empty for all
- * @param failure only runs that ended without a result, and whose error or reason has this in it, whatever its case and its numbers;
- *     empty for all
- * @param dueBefore only open runs that wait for a time before this one, the next one first, and as many as a page holds; null for all
- * @param groupBy a searchable name, {@link #RELEASE}, or {@link #VERSION}: those that match are counted by its values too; empty for none
+ * @param filter further conditions, the page size and the page token
+ * @param statuses the statuses to include
+ * @param idPrefix a prefix of the workflow ID
+ * @param endedFrom the earliest end time, inclusive
+ * @param endedBefore the latest end time, exclusive
+ * @param parent the workflow ID of the parent
+ * @param text a case-insensitive substring of the workflow ID or of a {@linkplain WorkflowType#withSearchable search
+ *     attribute}
+ * @param failure a substring of the error or reason of a run that ended without a result; case and numbers are ignored
+ * @param dueBefore selects open runs that are waiting for a time before this one, earliest first, up to one page
+ * @param groupBy a search attribute, {@link #RELEASE} or {@link #VERSION}, by which matches are also counted; empty for
+ *     no grouping
  */
 public record RunSearch(
     RunFilter filter,
@@ -34,34 +34,34 @@ public record RunSearch(
     @Nullable Instant dueBefore,
     String groupBy) {
   /**
-   * Groups runs by the release of the service whose code has ended them, and finds those of one: as the name of a {@link
-   * VariableCondition}. Nodes find out by themselves which release they run, from the jar with the workflow's class.
+   * The pseudo-attribute for the release of your service that ended a run. Use it for grouping, or as the name in a
+   * {@link VariableCondition}. Nodes detect their release from the JAR that contains the workflow class.
    */
   public static final String RELEASE = "#release";
 
-  /** Groups runs by their types' versions. */
+  /** The pseudo-attribute for grouping runs by workflow version. */
   public static final String VERSION = "version";
 
-  /** All runs, the newest first. */
+  /** A search that matches all runs, newest first. */
   public static final RunSearch ALL = new RunSearch(RunFilter.ALL, Set.of(), "", null, null, "", Order.NEWEST, "", "", null, "");
 
-  /** In which order runs are found. */
+  /** The sort order of search results. */
   public enum Order {
-    /** By their start, the last one first. */
+    /** By start time, newest first. */
     NEWEST,
-    /** By their start. */
+    /** By start time, oldest first. */
     OLDEST,
-    /** By their end, the last one first; open runs before all others. */
+    /** By end time, latest first. Open runs come first. */
     ENDED_LAST,
-    /** By their end; open runs after all others. */
+    /** By end time, earliest first. Open runs come last. */
     ENDED_FIRST,
-    /** By their ids, as bytes of UTF-8. */
+    /** By workflow ID, ascending in UTF-8 byte order. */
     ID,
-    /** By their ids, the greatest first. */
+    /** By workflow ID, descending. */
     ID_DESCENDING,
-    /** By the names of their types, and then by their start. */
+    /** By workflow type name, ascending, and then by start time. */
     TYPE,
-    /** By the names of their types, the greatest first. */
+    /** By workflow type name, descending. */
     TYPE_DESCENDING
   }
 
@@ -70,7 +70,7 @@ public record RunSearch(
     statuses = Set.copyOf(statuses);
   }
 
-  /** A search for runs whatever they hold, and however they ended. */
+  /** Creates a search without text, failure or due time conditions, and without grouping. */
   public RunSearch(
       RunFilter filter,
       Set<RunStatus> statuses,
@@ -82,57 +82,57 @@ public record RunSearch(
     this(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, "", "", null, "");
   }
 
-  /** A search with another filter. */
+  /** Returns a copy with the given filter. */
   public RunSearch withFilter(RunFilter changed) {
     return new RunSearch(changed, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
   }
 
-  /** A search for runs with one of these statuses, or any if there is none. */
+  /** Returns a copy that selects runs with one of the given statuses, or any status if the set is empty. */
   public RunSearch withStatuses(Set<RunStatus> changed) {
     return new RunSearch(filter, changed, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
   }
 
-  /** A search for runs whose ids begin so. */
+  /** Returns a copy that selects runs whose workflow ID starts with the given prefix. */
   public RunSearch withIdPrefix(String changed) {
     return new RunSearch(filter, statuses, changed, endedFrom, endedBefore, parent, order, text, failure, dueBefore, groupBy);
   }
 
-  /** A search for runs that have this in their ids or searchable values. */
+  /** Returns a copy that selects runs whose workflow ID or search attributes contain the given string. */
   public RunSearch withText(String changed) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, changed, failure, dueBefore, groupBy);
   }
 
-  /** A search for runs whose error has this in it. */
+  /** Returns a copy that selects runs whose error contains the given string. */
   public RunSearch withFailure(String changed) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, changed, dueBefore, groupBy);
   }
 
-  /** A search for runs that ended in {@code [from, before)}; null leaves a side open. */
+  /** Returns a copy that selects runs that ended in {@code [from, before)}. A null bound is unlimited. */
   public RunSearch withEnded(@Nullable Instant from, @Nullable Instant before) {
     return new RunSearch(filter, statuses, idPrefix, from, before, parent, order, text, failure, dueBefore, groupBy);
   }
 
-  /** A search for the children of a run. */
+  /** Returns a copy that selects the children of the given workflow. */
   public RunSearch withParent(String id) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, id, order, text, failure, dueBefore, groupBy);
   }
 
-  /** A search in another order. */
+  /** Returns a copy with the given sort order. */
   public RunSearch withOrder(Order changed) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, changed, text, failure, dueBefore, groupBy);
   }
 
-  /** A search for runs that something happens to by itself before a time. */
+  /** Returns a copy that selects open runs that are due to resume before the given time. */
   public RunSearch withDueBefore(@Nullable Instant time) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, time, groupBy);
   }
 
-  /** A search that also counts what it finds by the values of a name. */
+  /** Returns a copy that also counts matches by the values of the named attribute. */
   public RunSearch withGroupBy(String name) {
     return new RunSearch(filter, statuses, idPrefix, endedFrom, endedBefore, parent, order, text, failure, dueBefore, name);
   }
 
-  /** A search for the page that follows. */
+  /** Returns a copy that requests the page after {@code page}. */
   public RunSearch after(RunMatches page) {
     return withFilter(filter.withPageToken(page.nextPageToken()));
   }

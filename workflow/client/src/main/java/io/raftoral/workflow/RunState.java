@@ -5,36 +5,36 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a query sees of a run: its committed state. */
+/** A read-only view of a run's committed state, which is passed to query handlers. */
 public interface RunState {
-  /** The id under which the run was started. */
+  /** Returns the workflow ID. */
   String workflowId();
 
-  /** Where the run stands. */
+  /** Returns the run's status. */
   RunStatus status();
 
-  /** The run's headers, in the order of their names; see {@link StartOptions#withHeader}. */
+  /** Returns the run's headers, sorted by name; see {@link StartOptions#withHeader}. */
   default Map<String, String> headers() {
     return Map.of();
   }
 
-  /** For which time a schedule has started the run; see {@link WorkflowContext#dueTime}. */
+  /** Returns the scheduled time of the run, if a schedule started it; see {@link WorkflowContext#dueTime}. */
   default Optional<Instant> dueTime() {
     return Optional.empty();
   }
 
-  /** The run's input, read from JSON as {@code type}. */
+  /** Returns the run's input, deserialized from JSON as {@code type}. */
   <I extends @Nullable Object> I input(Class<? super I> type);
 
-  /** The value of a replicated variable, {@code initial} if it was never assigned. */
+  /** Returns the value of a replicated variable, or {@code initial} if it was never assigned. */
   <T extends @Nullable Object> T variable(String name, Class<? super T> type, T initial);
 
-  /** The run's input, of a type with arguments. */
+  /** Returns the run's input as a generic type. */
   default <I extends @Nullable Object> I input(TypeRef<I> type) {
     throw new UnsupportedOperationException("this run knows classes alone, and not " + type);
   }
 
-  /** The value of a replicated variable of a type with arguments, {@code initial} if it was never assigned. */
+  /** Returns the value of a replicated variable of a generic type, or {@code initial} if it was never assigned. */
   default <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
     throw new UnsupportedOperationException("this run knows classes alone, and not " + type);
   }

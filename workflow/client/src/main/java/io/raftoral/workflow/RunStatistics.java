@@ -4,29 +4,29 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * How many runs there are, and how much has happened lately, as one node knows it.
+ * Run counts and recent per-second activity, as seen by one node.
  *
- * @param counts of types and statuses that occur
- * @param index what the counts are made of
- * @param since when the node began to count seconds; it has none from before
- * @param from when the first of the seconds begins
- * @param seconds oldest first, up to the last one that is over
- * @param workflows the same as {@code counts} of the newest run of each id alone: workflows as they stand now
+ * @param counts the number of runs for each combination of type and status that occurs
+ * @param index the state of the search index from which the counts are computed
+ * @param since when the node started collecting per-second data; it has none from earlier
+ * @param from the start of the first element of {@code seconds}
+ * @param seconds per-second activity, oldest first, up to the last complete second
+ * @param workflows counts by type and status that include only the latest run of each workflow ID
  */
 public record RunStatistics(
     List<Count> counts, RunMatches.IndexState index, Instant since, Instant from, List<Second> seconds, List<Count> workflows) {
-  /** How far back a node counts, in seconds. */
+  /** The maximum period for which a node keeps per-second data, in seconds. */
   public static final int MAX_SECONDS = 3600;
 
-  /** How many runs of a type stand so. */
+  /** The number of runs with a given type and status. */
   public record Count(String type, RunStatus status, long runs) {}
 
   /**
-   * What happened in one second of the group's clock.
+   * The activity during one second of cluster time.
    *
-   * @param ends all of them, failures included
-   * @param failures runs that failed or timed out
-   * @param effects side effects whose outcomes were recorded, attempts that failed included
+   * @param ends the number of runs that ended, including failures
+   * @param failures the number of runs that failed or timed out
+   * @param effects the number of side effect outcomes recorded, including failed attempts
    */
   public record Second(int starts, int ends, int failures, int effects) {}
 
@@ -37,7 +37,7 @@ public record RunStatistics(
     workflows = List.copyOf(workflows);
   }
 
-  /** Of a node that counts all runs alike. */
+  /** Creates statistics in which {@code workflows} equals {@code counts}. */
   public RunStatistics(
       List<Count> counts, RunMatches.IndexState index, Instant since, Instant from, List<Second> seconds) {
     this(counts, index, since, from, seconds, counts);

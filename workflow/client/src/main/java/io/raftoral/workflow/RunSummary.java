@@ -4,14 +4,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run in brief.
+ * A summary of a run, as shown in listings.
  *
- * @param run the run's number, unique in the cluster
- * @param checkpoints the number of positions in its journal
- * @param endedAt null while it runs
- * @param activity what it does now; of several branches what {@linkplain RunActivity#foremost says most}. Null if it has
- *     ended, or if the node that answered does not run its code
- * @param successor number of the run of the same id that came after it; 0 if none has
+ * @param run the run number, unique within the cluster
+ * @param checkpoints the number of positions in the run's journal
+ * @param endedAt when the run ended; null while it is open
+ * @param activity the current activity, or the {@linkplain RunActivity#foremost most informative} one if there are
+ *     several branches. Null if the run has ended or the responding node does not execute its code
+ * @param successor the number of the next run with the same workflow ID; 0 if there is none
  */
 public record RunSummary(
     String workflowId,
@@ -25,7 +25,7 @@ public record RunSummary(
     @Nullable RunActivity activity,
     long successor) {
 
-  /** The newest run of its id, of which is not known what it does. */
+  /** Creates a summary without an activity or successor. */
   public RunSummary(
       String workflowId,
       long run,

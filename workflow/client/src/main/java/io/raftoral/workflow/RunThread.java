@@ -3,10 +3,10 @@ package io.raftoral.workflow;
 import java.util.List;
 
 /**
- * A thread that works for a run.
+ * A thread that is executing a run's code or one of its side effects.
  *
- * @param activity what it does
- * @param stack where it is, innermost first, as a stack trace has it
+ * @param activity what the thread is doing
+ * @param stack its stack frames, innermost first
  */
 public record RunThread(RunActivity activity, List<String> stack) {
   /** Copies {@code stack}. */

@@ -8,17 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The committed state of a schedule.
  *
- * @param type of the runs that it starts
- * @param input of each of them, as JSON; empty in a list
- * @param next when it starts the next one; null while it is paused, or if there is none
- * @param last the due time of the last one that it started, null if there is none
- * @param lastWorkflowId that run's id; empty if there is none
- * @param started how many it has started
- * @param skipped the number of due times without a run, because the one before was open or they were missed for too long;
- *     without those that passed while it was paused
- * @param waiting the number of due times that wait for the previous run to end
- * @param ended how its last runs have ended, the newest first, ten at most; empty while some member has release 0.2.0 or an older one
- * @param revision stands for what is said here, for {@link Schedules#ifUnchanged}; empty if the node has release 0.2.0 or an older one
+ * @param type the workflow type of the runs that it starts
+ * @param input the input of each run, as JSON; empty in a list of schedules
+ * @param next the next due time; null if the schedule is paused or has none
+ * @param last the due time of the most recently started run; null if there is none
+ * @param lastWorkflowId that run's workflow ID; empty if there is none
+ * @param started the number of runs started
+ * @param skipped the number of due times skipped because the previous run was open or the catch-up window had passed;
+ *     excludes times while paused
+ * @param waiting the number of due times waiting for the previous run to end
+ * @param ended the outcomes of up to ten recent runs, newest first; empty while a member runs release 0.2.0 or older
+ * @param revision identifies this state of the schedule, for {@link Schedules#ifUnchanged}; empty if the node runs
+ *     release 0.2.0 or older
  */
 public record ScheduleDescription(
     String id,
@@ -42,7 +43,7 @@ public record ScheduleDescription(
     ended = List.copyOf(ended);
   }
 
-  /** Of a schedule of which no run has ended. */
+  /** Creates a description without finished runs or a revision. */
   public ScheduleDescription(
       String id,
       String type,

@@ -3,9 +3,9 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * How a run has ended that a schedule had started.
+ * The outcome of a run that a schedule started.
  *
- * @param due for which time it was started
- * @param workflowId the run's id
+ * @param due the due time for which the run was started
+ * @param workflowId the run's workflow ID
  */
 public record ScheduledRun(Instant due, String workflowId, RunStatus status, Instant ended) {}

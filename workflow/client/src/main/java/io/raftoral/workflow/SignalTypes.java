@@ -4,18 +4,18 @@ import java.lang.reflect.Type;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Implemented by workflow code that handles the same signals from the beginning of every run to its end. */
+/** Declares the signals and updates of workflow code whose handlers are fixed for the whole lifetime of every run. */
 @FunctionalInterface
 public interface SignalTypes {
-  /** As what a signal is read; null if the code does not handle it. */
+  /** Returns the type to which a signal's value is deserialized, or null if the code does not handle that signal. */
   @Nullable Type signalType(String signal);
 
-  /** What it handles, and as what each is read. */
+  /** Returns the value type of each handled signal, by name. */
   default Map<String, Type> signals() {
     return Map.of();
   }
 
-  /** The updates that it answers, and as what each is read. */
+  /** Returns the argument type of each handled update, by name. */
   default Map<String, Type> updates() {
     return Map.of();
   }

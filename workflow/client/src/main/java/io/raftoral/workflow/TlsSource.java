@@ -8,24 +8,25 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the certificates of a node or client are: PEM files ({@link Tls}), Java's key stores, or an {@link SSLContext} of
- * the application.
+ * The source of a node's or client's TLS certificates: PEM files ({@link Tls}), Java key stores or an
+ * application-supplied {@link SSLContext}.
  *
- * <p>Nodes look about once a second whether they were renewed, clients at each connection; new connections use what has
- * changed. What cannot be used changes nothing, and is logged once. What a certificate must say is in {@code docs/tls.md}.
+ * <p>Nodes check for renewed certificates about once per second, and clients check on each connection. New connections
+ * use the renewed certificates. An unusable update is ignored and logged once. See {@code docs/tls.md} for certificate
+ * requirements.
  */
 public sealed interface TlsSource permits Tls, TlsSource.KeyStores, TlsSource.Contexts {
   /**
-   * Key stores.
+   * Certificates from a Java key store and trust store.
    *
-   * @param keys gives the store with the own key and its certificate
-   * @param password of the key
-   * @param trusted gives the store with the certificates of the trusted authorities
-   * @param alias of the key; null for the first one
+   * @param keys supplies the store with the private key and its certificate
+   * @param password the password of the private key
+   * @param trusted supplies the store with the trusted CA certificates
+   * @param alias the alias of the private key; null for the first key
    */
   record KeyStores(Callable<KeyStore> keys, String password, Callable<KeyStore> trusted, @Nullable String alias)
       implements TlsSource {
-    /** The same with another {@code alias}. */
+    /** Returns a copy that uses the private key with the given alias. */
     public KeyStores withAlias(@Nullable String changed) {
       return new KeyStores(keys, password, trusted, changed);
     }
@@ -37,39 +38,47 @@ public sealed interface TlsSource permits Tls, TlsSource.KeyStores, TlsSource.Co
   }
 
   /**
-   * Contexts that are used as they are, with TLS 1.3 and certificates of both sides.
+   * Application-supplied SSL contexts, which are used unchanged for mutual TLS 1.3.
    *
-   * @param current gives the one for new connections; another one than before if the certificates were renewed
+   * @param current supplies the context for new connections; it returns a different instance after the certificates are
+   *     renewed
    */
   record Contexts(Callable<SSLContext> current) implements TlsSource {}
 
-  /** A key store file with the own key, its certificate and those of the trusted authorities; read again when it changes. */
+  /**
+   * Returns a source that reads the private key, its certificate and the trusted CAs from one key store file. The file
+   * is reloaded when it changes.
+   */
   static KeyStores keyStore(Path file, String password) {
     Callable<KeyStore> store = store(file, password);
     return new KeyStores(store, password, store, null);
   }
 
-  /** Two key store files, one with the own key and its certificate, one with the authorities; read again when they change. */
+  /**
+   * Returns a source that reads the private key and its certificate from a key store file, and the trusted CAs from a
+   * trust store file. The files are reloaded when they change.
+   */
   static KeyStores keyStores(Path keys, String keyPassword, Path trusted, String trustedPassword) {
     return new KeyStores(store(keys, keyPassword), keyPassword, store(trusted, trustedPassword), null);
   }
 
   /**
-   * Key stores that the application keeps.
+   * Returns a source that uses key stores managed by the application.
    *
-   * @param keys gives the store with the own key and its certificate; called about once a second, and may block
-   * @param password of the key
-   * @param trusted gives the store with the certificates of the trusted authorities
+   * @param keys supplies the store with the private key and its certificate; called about once per second, and may
+   *     block
+   * @param password the password of the private key
+   * @param trusted supplies the store with the trusted CA certificates
    */
   static KeyStores keyStores(Callable<KeyStore> keys, String password, Callable<KeyStore> trusted) {
     return new KeyStores(keys, password, trusted, null);
   }
 
   /**
-   * Contexts that the application makes. Their certificate cannot be read here, so a wrong one is noticed by the nodes that
-   * this one connects to.
+   * Returns a source that uses SSL contexts created by the application. Their certificate cannot be inspected locally,
+   * so a wrong certificate is detected only by the nodes at the other end of a connection.
    *
-   * @param current gives the one for new connections; called about once a second, and may block
+   * @param current supplies the context for new connections; called about once per second, and may block
    */
   static TlsSource contexts(Callable<SSLContext> current) {
     return new Contexts(current);

@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A workflow type as the asked node has it, and what its runs can be sent.
+ * Describes a workflow type registered on the responding node, and the messages that its runs accept.
  *
- * @param versions newest first
- * @param input JSON Schema of what it takes; empty if it is not known
- * @param signals JSON Schema of their values, by name: those that all runs of the newest version handle. Plain workflows say only
- *     while they run what they handle or wait for, so of theirs it is what the node has seen since it was started
- * @param updates the same for updates
- * @param queries the same for the arguments of queries
- * @param searchable what runs are found by besides their ids; see {@link WorkflowType#withSearchable}
+ * @param versions the registered versions, newest first
+ * @param input the JSON Schema of the input; empty if unknown
+ * @param signals the JSON Schema of each signal that all runs of the newest version handle, by name. Workflows without
+ *     annotations declare signals only at runtime, so for them this lists what the node has observed since it started
+ * @param updates the JSON Schema of each update's argument, by name, determined in the same way as {@code signals}
+ * @param queries the JSON Schema of each query's argument, by name
+ * @param searchable the names of the search attributes; see {@link WorkflowType#withSearchable}
  */
 public record TypeDescription(
     String name,
@@ -33,7 +33,7 @@ public record TypeDescription(
     searchable = List.copyOf(searchable);
   }
 
-  /** A type whose runs are found by their ids alone. */
+  /** Creates a description without search attributes. */
   public TypeDescription(
       String name,
       List<Integer> versions,

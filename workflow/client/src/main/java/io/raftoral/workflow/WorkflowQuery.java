@@ -4,11 +4,11 @@ import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query that a workflow type answers; see {@link WorkflowType#withQuery}.
+ * The definition of a named query of a workflow type; see {@link WorkflowType#withQuery}.
  *
- * @param argumentClass the argument's class; {@code Void.class} for none
- * @param argumentType the argument's type with its type arguments
- * @param resultType the answer's type with its type arguments
+ * @param argumentClass the class of the argument, or {@code Void.class} if there is none
+ * @param argumentType the argument type, including type arguments
+ * @param resultType the result type, including type arguments
  */
 public record WorkflowQuery<A extends @Nullable Object, R extends @Nullable Object>(
     String name,
@@ -22,7 +22,7 @@ public record WorkflowQuery<A extends @Nullable Object, R extends @Nullable Obje
     Names.check("query", name);
   }
 
-  /** A query whose argument and answer are classes without arguments. */
+  /** Creates a query whose argument and result types are not generic. */
   public WorkflowQuery(String name, Class<A> argumentClass, Class<R> resultClass, QueryCode<A, R> code) {
     this(name, argumentClass, resultClass, code, argumentClass, resultClass);
   }
