@@ -6,6 +6,8 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.run.CrashStore;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import java.nio.LongBuffer;
@@ -24,6 +26,9 @@ final class PoisonEffects {
   /** Three or four are usual. Other suspects and other branches of the run can make a crash inconclusive. */
   private static final int MAX_CRASHES_PER_NODE = 8;
 
+  /** An effect that does not come back for so long runs at most once, or its run has ended. Another one takes its place. */
+  private static final int GONE_ELECTION_TIMEOUTS = 10;
+
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final World world;
@@ -34,6 +39,7 @@ final class PoisonEffects {
   private final Map<Integer, CrashStore> stores = new HashMap<>();
   private final Map<Integer, Integer> crashes = new HashMap<>();
   private @Nullable EffectRun poison;
+  private long crashedNanos;
   private boolean fixed;
 
   private static final class MemoryStore implements CrashStore {
@@ -82,10 +88,13 @@ final class PoisonEffects {
     if (!enabled || fixed) {
       return;
     }
-    if (poison == null && random.chance(EFFECT_CHANCE)) {
+    boolean gone = poison == null || world.nowNanos() - crashedNanos > GONE_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
+    if (gone && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
       poison = effect;
+      crashes.clear();
     }
     if (effect.equals(poison)) {
+      crashedNanos = world.nowNanos();
       cluster.traceWorkflow(node, effect + " kills the process");
       if (crashes.merge(node, 1, Integer::sum) > MAX_CRASHES_PER_NODE) {
         cluster.violated(Invariant.I12_BOUNDS, node,
@@ -103,8 +112,20 @@ final class PoisonEffects {
         random.between(1, 4 * cluster.electionTimeoutMs()) * NANOS_PER_MS, World.NOBODY, EventKind.CLIENT,
         () -> {
           fix();
-          cluster.onNode(node, engine -> engine.views().decide(workflowId, true));
+          cluster.onNode(node, engine -> release(node, engine, workflowId));
         });
+  }
+
+  private void release(int node, WorkflowEngine engine, String workflowId) {
+    RunProblem problem = engine.views().decide(workflowId, true).problem();
+    if (problem != null && isQuarantine(problem.message())) {
+      cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " to be released from quarantine", problem.message());
+    }
+  }
+
+  /** Whether the message of a blocked replica reports a quarantine. */
+  static boolean isQuarantine(String problem) {
+    return problem.startsWith("quarantined");
   }
 
   /** From now on no effect kills its process. */

@@ -458,7 +458,7 @@ public final class RandomWorkflows implements EngineSetup {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It has to go on when one is.
         }
-        if (problem.startsWith("quarantined")) {
+        if (PoisonEffects.isQuarantine(problem)) {
           poison.quarantined(node, workflowId);
           return;
         }
