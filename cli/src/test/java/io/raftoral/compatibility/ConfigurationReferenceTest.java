@@ -1,0 +1,55 @@
+package io.raftoral.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.NodeBuilder;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** The table of node options in {@code docs/configuration.md} matches the builder, the Spring properties and the CLI. */
+class ConfigurationReferenceTest {
+  private static final Path DOCS = Path.of(System.getProperty("raftoral.root"), "docs");
+
+  @Test
+  void everyBuilderOptionHasARow() throws IOException {
+    List<String> options =
+        Arrays.stream(NodeBuilder.class.getMethods())
+            .filter(method -> method.getReturnType() == NodeBuilder.class)
+            .map(Method::getName)
+            .distinct()
+            .toList();
+
+    assertThat(column(0, "`(\\w+)`")).containsExactlyInAnyOrderElementsOf(options);
+  }
+
+  /** PropertiesReferenceTest keeps the table in spring.md equal to the properties that exist. */
+  @Test
+  void everyNamedSpringPropertyExists() throws IOException {
+    assertThat(Files.readString(DOCS.resolve("spring.md"))).contains(column(1, "(`raftoral\\.[\\w.-]+`)"));
+  }
+
+  @Test
+  void everyNamedFlagExists() throws IOException {
+    String usage = CommandSynopses.all().stream().filter(line -> line.startsWith("raftoral node ")).findFirst().orElseThrow();
+
+    assertThat(usage).contains(column(2, "`(--[\\w-]+)`"));
+  }
+
+  /** The first group of every match of {@code regex} in a column of the table. */
+  private static List<String> column(int number, String regex) throws IOException {
+    Pattern pattern = Pattern.compile(regex);
+    return Files.readAllLines(DOCS.resolve("configuration.md")).stream()
+        .dropWhile(line -> !line.startsWith("| Builder method"))
+        .takeWhile(line -> line.startsWith("|"))
+        .skip(2)
+        .flatMap(row -> pattern.matcher(row.split("\\|", -1)[number + 1]).results())
+        .map(match -> match.group(1))
+        .toList();
+  }
+}
