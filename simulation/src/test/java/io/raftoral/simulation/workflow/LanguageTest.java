@@ -45,6 +45,7 @@ class LanguageTest {
           "WorkflowContext.onUpdate/4", "its default calls the one with a validator",
           "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then",
           "Effect.name/0", "what was asked for",
+          "Effect.withPlatformThread/0", "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest",
           "EffectContext.counts/0", "of no influence on the run: EffectCountsTest shows what becomes of them",
           "ReplicatedVar.name/0", "what was asked for",
           "ReplicatedVar.get/0", "the program remembers what it has assigned",
