@@ -80,7 +80,8 @@ class KeyUsageCommandTest {
               usage("queued", holders(1, "in-queue"), none, none),
               usage("input", holders(1, "waiting"), none, none),
               usage("signal", holders(1, "waiting"), none, none),
-              usage("first-input", none, holders(2, "continued"), none));
+              // The second run has re-encrypted the first input, so only the first run needs its key.
+              usage("first-input", none, holders(1, "continued"), none));
 
       Path backup = directory.resolve("backup");
       var _ = client.backup(backup, false);
