@@ -104,7 +104,7 @@ class MixedClusterTest {
     try (Program program = new Program(release);
         MixedCluster cluster = new MixedCluster(release, directory, Owners.EVERY_NODE);
         Load load = new Load(cluster.client())) {
-      program.open(cluster.client(), "", PAUSE_SECONDS);
+      program.open(cluster.client(), "0 ", PAUSE_SECONDS);
       for (String name : MixedCluster.NAMES) {
         if (name.equals("n2")) {
           cluster.process(name).kill();
@@ -116,7 +116,7 @@ class MixedClusterTest {
         assertThatAllGoesOn(cluster, load);
       }
 
-      assertThatRunsEndAsInTheRelease(release, program, cluster, "");
+      assertThatRunsEndAsInTheRelease(release, program, cluster, "0 ");
       assertThat(load.end()).isEmpty();
     }
   }
