@@ -69,6 +69,8 @@ public enum PlantedBug {
       Profile.OWNERS, new CallAnswers(Names.OWNERS + "Permit", "untilNanos", "permitMs", 60_000)),
   PERMIT_COUNTS_FROM_ANSWER(
       "a permit counts from when the answer comes, and not from when it was asked for", Profile.OWNERS,
+      // Grace periods delay the reassignment of nearly every busy slot, which hides this bug. A cluster below format 4 has none.
+      new Skips(Names.OWNERS + "Ownership", "longRunning"),
       new VariableAsks(Names.OWNERS + "Permit", "lambda$ask$0", 1, "runtime", Names.RUNTIME, "nowMs"),
       new VariableAsks(Names.OWNERS + "Permit", "lambda$ask$0", 0, "runtime", Names.RUNTIME, "nanoTime")),
   WORKFLOWS_TAKEN_TOO_EARLY(
