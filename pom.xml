@@ -41,11 +41,11 @@
     <module>storage</module>
     <module>server</module>
     <module>workflow/client</module>
-    <module>workflow</module>
+    <module>workflow/engine</module>
     <module>workflow/console</module>
     <module>simulation</module>
     <module>simulation/command</module>
-    <module>workflow/transactions</module>
+    <module>integrations/transactions</module>
     <module>benchmarks</module>
     <module>examples</module>
     <module>cli</module>
@@ -58,12 +58,12 @@
       <activation><property><name>!launcher</name></property></activation>
       <modules>
         <module>bom</module>
-        <module>workflow/agents</module>
-        <module>workflow/spring-boot</module>
-        <module>workflow/spring-boot-starter</module>
-        <module>workflow/spring-boot-starter-test</module>
-        <module>workflow/spring-ai</module>
-        <module>workflow/langchain4j</module>
+        <module>integrations/agents</module>
+        <module>integrations/spring-boot</module>
+        <module>integrations/spring-boot-starter</module>
+        <module>integrations/spring-boot-starter-test</module>
+        <module>integrations/spring-ai</module>
+        <module>integrations/langchain4j</module>
         <module>examples/services</module>
       </modules>
     </profile>

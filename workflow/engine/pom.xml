@@ -7,6 +7,7 @@
     <groupId>io.raftoral</groupId>
     <artifactId>raftoral-parent</artifactId>
     <version>0.4.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>raftoral-workflow</artifactId>
   <name>Raftoral :: workflow</name>
