@@ -20,16 +20,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Child workflows, as the parent's code sees them. */
+/** Starts and awaits child workflows for one incarnation of the parent run. */
 final class Children {
-  /** Stands among the supertypes of a refusal whose reason it is. */
+  /** Marker among the supertypes of a recorded refusal that gives its reason. */
   private static final String ID_IN_USE = RefusedException.Code.ID_IN_USE.name();
 
   private static final String UNAVAILABLE = RefusedException.Code.UNAVAILABLE.name();
 
   private final RunContext context;
 
-  /** Children that this incarnation has begun, eldest first, until the state has them. Guarded by itself. */
+  /** Children started by this incarnation that may not be applied yet, oldest first. Guarded by itself. */
   private final LinkedHashMap<String, ChildStart> ahead = new LinkedHashMap<>();
 
   Children(RunContext context) {
@@ -60,15 +60,15 @@ final class Children {
     return new Child<>(id, type.resultType());
   }
 
-  /** A child that this run, or one whose children it has taken over, has started. */
+  /** Returns a handle to a child started by this run, or by a run whose children it has taken over. */
   <O extends @Nullable Object> ChildWorkflow<O> of(String id, Type resultType) {
     RunInfo.checkId(id);
     return new Child<>(id, resultType);
   }
 
   /**
-   * Like a client's start, a child begins only where every member has its code; in the version that this code names,
-   * or else, during an upgrade, in the newest that all have.
+   * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
+   * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
    */
   private Outcome begin(ChildStart start) {
     ClusterCapabilities capabilities = context.services().capabilities();
@@ -100,7 +100,7 @@ final class Children {
             start.workflowId(), start.type(), version, start.input(), start.timeoutMs(), start.onParentClose(), start.queue()));
   }
 
-  /** Why no child can wait in a queue; null if it can. */
+  /** Returns why a child cannot be added to the queue, or null if it can. */
   private @Nullable String noQueue(QueueEntry entry) {
     if (context.services().capabilities().format() < Format.THIRD) {
       return "a member of the cluster runs a release that knows no queues; try again when all are upgraded";
@@ -111,8 +111,9 @@ final class Children {
   }
 
   /**
-   * In what a child differs that this run has started before under the same id; null if there is none, or if it is the same
-   * start once more. Runs of the first format go on as they began: they get the first child's result.
+   * Returns what differs ("type" or "input") from a child that this run has already started under the same ID. Returns
+   * null if there is no such child or the start is identical. Runs of the first format skip this check and get the
+   * first child's result.
    */
   private @Nullable String otherChild(ChildStart start) {
     StateReader reader = context.services().reader();
@@ -120,10 +121,10 @@ final class Children {
     List<String> eldest;
     synchronized (ahead) {
       before = ahead.putIfAbsent(start.workflowId(), start);
-      // Each start lets go of two at most, so none has many to look at.
+      // Each start prunes at most two entries, which bounds its cost.
       eldest = ahead.keySet().stream().limit(2).toList();
     }
-    // Outside the lock, which other branches may wait for. A child leaves the list only when the state has it.
+    // Read outside the lock, for which other branches may be waiting. A child is removed only once it is applied.
     for (String id : eldest) {
       if (reader.info(id) != null) {
         synchronized (ahead) {
@@ -151,7 +152,7 @@ final class Children {
     private final String id;
     private final Type resultType;
 
-    /** What the child came to, once that was asked for. */
+    /** The child's outcome, cached by the first call to {@link #result}. */
     private Outcome.@Nullable ChildEnded end;
 
     Child(String id, Type resultType) {
@@ -184,11 +185,11 @@ final class Children {
       return context.value("child " + id, resultType, known.result());
     }
 
-    /** Of children that have ended one after the other is taken without a commit in between. */
+    /** Lets the parent collect the results of several finished children without a commit between them. */
     @Override
     public @Nullable Outcome pollBeforeCommit() {
       RunInfo child = context.services().reader().info(id);
-      // Of the run before there may be one whose place the start takes that is on its way.
+      // The ID may still belong to a child of the previous run, which a start in flight is about to replace.
       return child == null || child.origin().parent() != context.info().family() || context.info().repeats(child) ? null : ended(child);
     }
 
@@ -200,7 +201,7 @@ final class Children {
     @Override
     public @Nullable Outcome poll() {
       RunInfo child = context.services().reader().info(id);
-      // A run that goes on from a position of another one takes its children over.
+      // A run that was restarted from a position of another run takes over that run's children.
       boolean restarted = context.info().origin().restartOf() != RunInfo.Origin.NOBODY;
       if (child == null || !restarted && child.origin().parent() != context.info().family()) {
         return new Outcome.ChildEnded(

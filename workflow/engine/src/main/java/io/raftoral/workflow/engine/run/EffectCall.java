@@ -45,25 +45,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A side effect: what was said of it, its attempts, and what each of them does.
+ * A side effect call: its options, its retry loop and its attempts.
  *
- * <p>Each attempt occupies a position of its own; the wait before the next one takes two, for its start and its end. So attempts
- * and back-off survive whatever happens to nodes.
+ * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two, for its start and its
+ * end. Attempts and backoff therefore survive node failures.
  */
 final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
-  /** Says that something may take as long as it does. */
+  /** The value of a timeout that is not set. */
   static final long NO_LIMIT = Long.MAX_VALUE;
 
-  /** Type of the failure that stands for an effect which a verifier has ruled out. */
+  /** The type of the failure recorded when a verifier has ruled out that the effect happened. */
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
 
   /**
-   * Stands among the supertypes of a failure that came after the effect's body had returned: its outcome could not be kept. The
-   * effect has happened, so no policy lets it run again. The same where no outcome could be kept, and it was not run at all.
+   * Marker among the supertypes of a failure that no retry policy may retry. Either the body returned but its result
+   * could not be recorded, or the body was not run because no result could have been recorded.
    */
   static final String RETURNED = "io.raftoral.workflow.Returned";
 
-  /** How often a verifier is asked that cannot answer, and how long it is left alone in between. */
+  /** The maximum number of calls to a verifier that keeps failing. */
   static final int VERIFICATIONS = 5;
 
   static final long VERIFY_AGAIN_MS = 1_000;
@@ -77,34 +77,34 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   private final Type type;
   private final EffectBody<T> body;
 
-  // Set while a changed copy is made, and never again.
+  // Assigned only while with() builds a modified copy.
   private Delivery delivery = Delivery.AT_LEAST_ONCE;
   private RetryPolicy retry = RetryPolicy.NONE;
 
-  /** Of one attempt. */
+  /** The timeout of a single attempt. */
   private long timeoutMs = NO_LIMIT;
 
-  /** After how long without a report an attempt is interrupted. */
+  /** An attempt is interrupted if it reports no progress for this long. */
   private long heartbeatMs = NO_LIMIT;
 
-  /** Where it waits for a place before it runs; null if it needs none. */
+  /** The queue from which each attempt needs a permit; null if it needs none. */
   private @Nullable QueueEntry limit;
 
-  /** Finds out what became of an attempt whose outcome was lost; null if that is not possible. */
+  /** Determines the result of an attempt whose outcome was lost; null if the effect has no verifier. */
   private @Nullable EffectVerifier<T> verifier;
 
-  /** Of all attempts together. */
+  /** The timeout of all attempts together. */
   private long totalTimeoutMs = NO_LIMIT;
 
   private Consumer<T> noOp = ignored -> {};
   private boolean platformThread;
 
-  /** With what it is called, for people; null if that is not recorded. */
+  /** The input shown to operators; null if it is not recorded. */
   private @Nullable RecordedInput input;
 
   private @Nullable IntFunction<ArgumentPrints> arguments;
 
-  /** With what it was called, in the form that is compared; null if it is not. */
+  /** The argument fingerprints that are compared with the journal; null if arguments are not compared. */
   private @Nullable ArgumentPrints calledWith;
 
   EffectCall(RunContext context, String name, Type type, EffectBody<T> body) {
@@ -114,7 +114,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     this.body = body;
   }
 
-  // -------------------------------------------------------------------------------------- what is said of it
+  // ---------------------------------------------------------------------------------------------- options
 
   private Effect<T> with(Consumer<EffectCall<T>> change) {
     EffectCall<T> changed = new EffectCall<>(context, name, type, body);
@@ -203,7 +203,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     return with(call -> call.input = new RecordedInput(changed));
   }
 
-  // -------------------------------------------------------------------------------------- its attempts
+  // ------------------------------------------------------------------------------------------- retry loop
 
   @Override
   public T call() {
@@ -212,7 +212,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
     context.branch().waits();
     if (delivery == Delivery.AT_MOST_ONCE && context.signals().handles()) {
-      // An intent is for the next position, which whatever is handled meanwhile would take: so it gets its own journal.
+      // An intent refers to the next position, which a signal handled in the meantime would take. So the effect runs
+      // in a branch with its own journal.
       return context.all(List.<Callable<T>>of(this::attempts)).getFirst();
     }
     return attempts();
@@ -234,7 +235,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
   }
 
-  /** Waits for the next attempt after one that has failed. Returns null if none is to follow. */
+  /** Waits for the backoff after a failed attempt and returns the next attempt, or null if there is no retry. */
   private @Nullable Attempt next(Attempt failed, Result.Failure failure) {
     if (failed.number >= retry.maxAttempts() || !retryable(failure)) {
       return null;
@@ -254,7 +255,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     return context.now().toEpochMilli();
   }
 
-  /** How long the target wants to be left alone. Members of older releases would wait for another time. */
+  /**
+   * Returns the delay requested by a {@link RetryLaterException}, or 0. Runs of older formats ignore it, because
+   * members of older releases would compute a different backoff.
+   */
   private long askedForMs(Result.Failure failure) {
     String delayMs = failure.origin().fields().get("delayMs");
     return delayMs != null && failure.type().equals(RetryLaterException.class.getName()) && context.info().format() >= Format.THIRD
@@ -262,7 +266,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         : 0;
   }
 
-  /** Longer by a part that follows from the attempt's key. */
+  /**
+   * Adds jitter to a backoff. The jitter is derived from the attempt's key, so all replicas compute the same value.
+   */
   private long spread(long backoffMs, String key) {
     CRC32C hash = new CRC32C();
     hash.update(key.getBytes(StandardCharsets.UTF_8));
@@ -270,9 +276,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   /**
-   * Whether another attempt may follow. After a failed effect that may run at most once, only if the failure proves
-   * that it did not happen. After one whose body had returned none does; but a run of the first format has the positions of
-   * further attempts, since members of release 0.1.0 expect them, and they only repeat what became of this one.
+   * Returns whether the failure permits another attempt. An at-most-once effect is retried only if the failure proves
+   * that it did not happen.
+   *
+   * <p>An effect whose body has returned is never run again. A run of the first format still records further attempts,
+   * because members of release 0.1.0 expect their positions; these attempts only repeat the failure.
    */
   private boolean retryable(Result.Failure failure) {
     if (failure.isA(RETURNED) && context.info().format() != Format.FIRST) {
@@ -288,7 +296,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {
-      // It has no say in the outcome, so it has none in what becomes of the run either.
+      // The no-op cannot influence the outcome, so its failure must not affect the run either.
       LOG.warn("the no-op of effect {} of {} failed", name, context.workflowId(), context.services().discreet(failed));
     }
   }
@@ -297,59 +305,60 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     return failure.type().equals(RULED_OUT) || retry.notExecuted().stream().anyMatch(failure::isA);
   }
 
-  // -------------------------------------------------------------------------------------- one of them
+  // ------------------------------------------------------------------------------------- a single attempt
 
   /**
-   * One attempt. Its outcome is taken from the journal, or, on the active node, its body runs here.
+   * A single attempt. Its outcome is read from the journal or, on the active replica, produced by running the body.
    *
-   * <p>Where the branch handles signals or updates, the body has a thread of its own, and what is handled meanwhile takes the
-   * positions before that of the outcome. A signal's handler that fails fails the workflow's code, but not before the journal has
-   * the outcome: the effect happens all the same. Nothing more is handled until then.
+   * <p>If the branch handles signals or updates, the body runs on a separate thread, and the messages handled in the
+   * meantime take the positions before the outcome. An exception from a signal handler is rethrown to the workflow
+   * code only once the outcome is in the journal, because the effect happens regardless. No further messages are
+   * handled until then.
    */
   private final class Attempt {
     private final int number;
 
-    /** When all attempts have to be over, on the group's clock. */
+    /** The deadline for all attempts, on the group clock. */
     private final long deadlineMs;
 
-    /** The attempts before it, null if it is the first. */
+    /** Describes the preceding failed attempts; null for the first attempt. */
     private final Operation.@Nullable Failing failing;
 
-    /** What it only repeats, since the body had returned in the attempt before; null if it is to run. */
+    /** The failure to repeat because the body already returned in an earlier attempt; null if the body is to run. */
     private final Result.@Nullable Failure lost;
 
     private final Branch branch = context.branch();
     private final long position = branch.journal().position() + 1;
 
-    /** When it began, on the group's clock. */
+    /** When the attempt started, on the group clock. */
     private final long sinceMs = branch.journal().sinceMs();
 
-    /** Where the first attempt is, which names the effect. */
+    /** The position of the first attempt, which identifies the effect. */
     private final long firstPosition;
 
     /** Names of the signals and updates that may be handled while it runs. */
     private final Set<String> signals = context.signals().handles() ? branch.scope().handled() : Set.of();
 
-    /** What a handler has thrown meanwhile. */
+    /** The exception that a signal handler threw during the attempt, if any. */
     private @Nullable Throwable unhandled;
 
     private boolean ranHere;
 
-    /** Whether its body has begun here: then that gives its place back. */
+    /** Whether the body has started on this node. From then on the permit is released when the body returns. */
     private boolean begun;
 
-    /** Whether the time of its body is being taken. Of all who see it end, the first says how. */
+    /** Whether the body's latency is being measured. The first thread that sees the attempt end records it. */
     private final AtomicBoolean timed = new AtomicBoolean();
 
     private volatile long beganNanos;
 
-    /** What its body counts, if that runs here. */
+    /** The counters that the body updates; null unless it runs on this node. */
     private volatile RunCounts.@Nullable OfAttempt counts;
 
-    /** With what the effect is called, for people. Set before it begins. */
+    /** The input shown to operators. Set before the body starts. */
     private volatile byte[] shownInput = Outcome.EffectDone.NO_INPUT;
 
-    /** The first one, at the branch's next position. */
+    /** Creates the first attempt, at the branch's next position. */
     Attempt(long deadlineMs) {
       number = 1;
       this.deadlineMs = deadlineMs;
@@ -358,7 +367,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       firstPosition = position;
     }
 
-    /** The one after {@code before}, at the branch's next position. */
+    /** Creates the attempt that follows {@code before}, at the branch's next position. */
     Attempt(Attempt before, Operation.Failing failing, Result.@Nullable Failure lost) {
       number = before.number + 1;
       deadlineMs = before.deadlineMs;
@@ -367,12 +376,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       firstPosition = before.firstPosition;
     }
 
-    /** Names the attempt at a position outside. Made when it is needed, which on a shadow it seldom is. */
+    /** Returns the externally visible key of the attempt at a position. Computed on demand: shadows rarely need it. */
     private String key(long at) {
       return context.services().operationKey(context.info(), branch.path(), at);
     }
 
-    /** What became of it. */
+    /** Runs or replays the attempt and returns its result. */
     Result result() {
       Operation.Span span =
           new Operation.Span(sinceMs, Math.min(Operation.Span.of(sinceMs, timeoutMs).untilMs(), deadlineMs));
@@ -397,9 +406,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       throw (E) thrown;
     }
 
-    // ------------------------------------------------------------------------------------ what is handled meanwhile
+    // ------------------------------------------------------------------------- signals during the attempt
 
-    /** Calls the handler of what was received before the outcome. */
+    /** Calls the handler of a signal or update that was received before the outcome. */
     private void handle(Outcome.Received received) {
       try {
         branch.scope().handleMeanwhile(() -> context.signals().handle(received));
@@ -411,9 +420,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /**
-     * Handles what comes until something has happened that another thread brings about.
+     * Handles incoming signals and updates until another thread makes a condition true.
      *
-     * @param idle whether the run may sleep until then
+     * @param idle whether the run may be suspended while it waits
      */
     private void handleUntil(BooleanSupplier over, boolean idle) {
       RunHost host = branch.incarnation().host();
@@ -444,15 +453,15 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       return limit == null ? runWhenThreadIsFree(null, 0) : runInQueue(limit);
     }
 
-    /** Waits for a place of a queue, and runs. */
+    /** Waits for a queue permit, then runs the attempt. */
     private Outcome runInQueue(QueueEntry entry) {
       Places places = context.services().places();
       RunHost host = branch.incarnation().host();
       boolean claims = host.hasKeptTurns() && !branch.journal().continuesOwn(position);
-      // Were it to sleep again, it would be late for every place that wakes it.
+      // A run that is slow to replay must not be suspended again: it would miss every permit that wakes it.
       boolean late = claims && host.ageMs() > Places.LATE_CLAIM_MS;
       if (!claims && places.arePassedOn(entry)) {
-        // Asking the group may go on beside that commit; a place that is there at once would be idle during it.
+        // A permit request can overlap with this commit, but a cached permit would be held unused during it.
         branch.journal().outputCommit();
         if (branch.scope().pendingCancel() != null) {
           return cancelledInQueue();
@@ -464,7 +473,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, !late);
         branch.effects().awaits(null);
         return asked.isGiven() || branch.scope().pendingCancel() == null
-            // Another process may have waited for it before.
+            // Includes the time for which a previous owner may have waited.
             ? runWhenThreadIsFree(asked, context.services().clock().nowMs() - sinceMs)
             : cancelledInQueue();
       } catch (Incarnation.ThreadDiscarded discarded) {
@@ -480,7 +489,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    /** Runs here, after waiting for a platform thread if the body needs one. That wait does not count towards timeouts. */
+    /** Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that wait. */
     private Outcome runWhenThreadIsFree(Places.@Nullable Asked asked, long waitedMs) {
       if (!platformThread) {
         return run(asked, waitedMs);
@@ -494,7 +503,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    /** An attempt whose intent is recorded may have happened elsewhere: that is to be said first, and needs no place. */
+    /**
+     * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded, it may have run
+     * on another node, so it is verified first; that needs no permit.
+     */
     private Outcome cancelledInQueue() {
       if (!branch.journal().holdsIntent()) {
         return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
@@ -504,10 +516,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /**
-     * Runs here.
+     * Runs the attempt on this node.
      *
-     * @param asked the place that its body gives back when it has returned; null if it needs none
-     * @param waitedMs how long it has waited for that, which is not a part of its time
+     * @param asked the permit to release when the body returns; null if none is needed
+     * @param waitedMs the time spent waiting to start, which does not count towards timeouts
      */
     private Outcome run(Places.@Nullable Asked asked, long waitedMs) {
       branch.journal().outputCommit();
@@ -550,7 +562,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       };
     }
 
-    /** What the journal keeps of an exception, which is logged. */
+    /** Logs an exception and converts it to the form that the journal stores. */
     private Result.Failure failure(Throwable thrown) {
       try (WorkflowLog.Context _ = WorkflowLog.Context.of(context.info(), name, number)) {
         return context.failure(shown(), thrown);
@@ -569,7 +581,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    /** What the journal gets while the body still holds the branch's thread. */
+    /** Returns the outcome to record after a timeout while the body still occupies the branch's thread. */
     private Outcome late(Throwable overdue) {
       ended(LatencyRecorder.EffectEnd.TIMED_OUT);
       return done(failure(overdue));
@@ -587,7 +599,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), shownInput, counted);
     }
 
-    /** The value as the journal keeps it, or a failure that says why it cannot, and that the effect has happened. */
+    /** Encodes a value for the journal. If that fails, returns a failure stating that the effect has happened. */
     private Result kept(String what, @Nullable T value) {
       Result result = context.payload(what, type, value);
       return result instanceof Result.Failure lost
@@ -595,21 +607,21 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           : result;
     }
 
-    /** A failure after which no policy runs the effect again. */
+    /** Marks a failure so that no retry policy runs the effect again. */
     private static Result.Failure lasting(Result.Failure failure, String consequence) {
       List<String> supertypes = new ArrayList<>(failure.supertypes());
       supertypes.add(RETURNED);
       return new Result.Failure(failure.type(), failure.message() + consequence, supertypes, failure.origin());
     }
 
-    /** What ran under the lease, and how it ended. */
+    /** How the execution of a body or verifier ended. */
     private record Ran<R>(@Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
 
     /**
-     * Runs something that touches the outside world, while the lease lasts.
+     * Runs the body or the verifier under the lease.
      *
-     * @param cancellable true for the effect's body, false for its verifier
-     * @param asked the place that it has; null if it needs none
+     * @param cancellable true for the body, false for the verifier
+     * @param asked the queue permit; null if none is needed
      */
     private <R> Ran<R> execute(
         EffectBody<? extends @Nullable R> what, long limitMs, boolean cancellable, Places.@Nullable Asked asked) {
@@ -678,7 +690,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           };
       boolean platform = platformThread && cancellable;
       if (platform || !signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
-        // Other branches must not be rebuilt for one whose thread does not come back, and a verifier is not to begin anew.
+        // A stuck body on the branch's thread forces a rebuild of the run. That must not affect other branches or
+        // restart a verifier.
         beside(running, platform, work);
       } else {
         work.run();
@@ -699,14 +712,14 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           : what.run(effect);
     }
 
-    /** Runs it on a thread of its own, while this one handles what comes. */
+    /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
     private void beside(EffectSlot.RunningEffect running, boolean platform, Runnable work) {
       InheritedVariables inherited = branch.scope().inherited();
       branch.effects().runBeside(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
       handleUntil(running::isOver, false);
     }
 
-    /** How long an attempt may take that begins now. */
+    /** Returns the timeout of an attempt that starts now. */
     private long limitMs(long waitedMs) {
       long leftMs =
           deadlineMs == NO_LIMIT ? NO_LIMIT : Math.max(1, deadlineMs + waitedMs - context.services().clock().nowMs());
@@ -714,8 +727,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /**
-     * What became of an attempt whose outcome was lost. Nothing here lets the effect run again but the verifier's word that
-     * the attempt is ruled out: that the target does not know of it is no proof, as a request may still be under way.
+     * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again only if the
+     * verifier rules the attempt out. That the target has no record of it is no proof, because a request may still be
+     * in flight.
      */
     private Result verified() {
       EffectVerifier<T> asking = verifier;
@@ -723,7 +737,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         return Result.UNKNOWN;
       }
       for (int asked = 1; ; asked++) {
-        // A run that is to end needs to know what there is to undo.
+        // Not cancellable: a cancelled run needs to know what to compensate.
         Ran<Verified<T>> ran = execute(asking::verify, timeoutMs, false, null);
         Throwable thrown = ran.thrown();
         Verified<T> answer = ran.value();
@@ -750,8 +764,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /**
-     * A timeout or an interrupt says nothing about what the world has seen of the effect. What the effect itself threw
-     * may be named as proof that it did not happen; that its time was over proves nothing, whatever the policy names.
+     * Returns the result to record for a failure. After a timeout or an interrupt, the result of an at-most-once
+     * effect is unknown. The retry policy may declare an exception thrown by the body as proof that the effect did not
+     * happen, but a timeout or cancellation by the engine never counts as proof.
      */
     private Result failed(Result.Failure failure, boolean timedOut, boolean cutShort) {
       return delivery == Delivery.AT_MOST_ONCE && (timedOut || cutShort && !provesNotExecuted(failure))

@@ -14,44 +14,45 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets effects run only while no other node can: under the process's {@link Mandate}, which is the owner's permit or, where there are
- * no owners, the leader's lease; and by the rule <b>Transfer</b>. Counts those that run,
- * and those that go on running after their workflows have stopped waiting for them.
+ * Lets side effects run only while this process holds its {@link Mandate}: the owner lease or, if the cluster has no
+ * owners, the leader lease. Also enforces the rule <b>Transfer</b>, and counts running and abandoned effects.
  *
- * <p>The lease bounds in time what the journal's rules cannot bound: two nodes running effects beside each other. An
- * effect starts only while enough of the lease is left, and those in flight are interrupted when it ends. One timer
- * serves all of them.
+ * <p>The lease limits in time what the journal's rules cannot prevent: two nodes running a workflow's effects
+ * concurrently. An effect starts only while enough of the lease remains, and effects in flight are interrupted when it
+ * ends. One timer serves all effects.
  *
- * <p><b>Look again.</b> A process that stood still finds its lease over, though mostly nobody has taken over meanwhile. So before
- * effects are interrupted the others are asked ({@link Mandate#ask}). A node that was not paused asks so early that its effects
- * are interrupted before the lease ends; after a pause they may run beside another node's while it asks.
+ * <p><b>Look again.</b> A process that was paused finds its lease expired, although usually no other node has taken
+ * over. The guard therefore tries to renew the lease ({@link Mandate#ask}) before it interrupts effects. A node that
+ * was not paused does so early enough to interrupt them before the lease ends. After a pause, its effects may overlap
+ * with another node's until the renewal fails.
  *
- * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the {@linkplain Mandate#grace mandate} grants a
- * grace period, a lapsed lease only keeps new effects from starting; running ones are interrupted when the grace period ends.
+ * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the lease grants a
+ * {@linkplain Mandate#grace grace period}, a lapsed lease only keeps new effects from starting; running ones are
+ * interrupted when the grace period ends.
  *
- * <p>Locks: may be called with a run's lock held; calls out to runs without its own.
+ * <p>Locking: callers may hold a run's lock. The guard releases its own lock before it calls into runs.
  */
 final class EffectGuard {
-  /** How soon a lease that is missing or about to end is looked at again, in milliseconds. */
+  /** The interval at which a missing or expiring lease is checked. */
   static final long RECHECK_MS = 5;
 
-  /** For how long slots are gathered that can go, before they do so together. */
+  /** How long slots that are ready for handoff are collected into one batch. */
   private static final long PARTED_MS = 2;
 
-  /** How late at most any other is looked at again while effects run: it may be withdrawn before its end. */
+  /** The longest interval between lease checks while effects run. A lease can be revoked before it expires. */
   static final long MAX_RECHECK_MS = 50;
 
-  /** How long before the end of the lease others are asked. */
+  /** How long before its expiry the guard tries to renew the lease. */
   private static final long ASK_NANOS = 30_000_000;
 
   /**
-   * After a pause, how often an answer is looked for, every {@link #RECHECK_MS}, before it counts as missing. The process may be
-   * paused again meanwhile, so it is not a time. On a busy machine an answer takes long; if another node was elected, that one
-   * mostly says so first.
+   * After a pause, how many checks, {@link #RECHECK_MS} apart, wait for the renewal response. This is a count and not
+   * a duration because the process may be paused again. A busy machine responds slowly, and a newly elected leader
+   * usually makes itself known first.
    */
   static final int MAX_LOOKS = 20;
 
-  /** So many bodies of effects may be left to themselves; beyond that, workflows wait for those that do not listen. */
+  /** The maximum number of abandoned bodies. Beyond it, workflows keep waiting for bodies that ignore interrupts. */
   static final int MAX_LEFT = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -62,38 +63,38 @@ final class EffectGuard {
   private final Mandate mandate;
   private final long marginNanos;
 
-  /** Who is running an effect since when, in the order of starting. */
+  /** The start time of each branch's running effect, oldest first. */
   private final Map<Branch, Long> running = new LinkedHashMap<>();
 
-  /** Who wants to, in the order of asking. */
+  /** Branches waiting to start an effect, in arrival order. */
   private final Set<Branch> waiting = new LinkedHashSet<>();
   private long handedOverTerm = NO_TERM;
 
-  /** Who wants to, in a term whose leadership was handed over. */
+  /** Branches waiting to start an effect in a term whose leadership was transferred. */
   private final Set<Branch> barred = new LinkedHashSet<>();
 
-  /** Slots of workflow ids in whose runs no effect begins: they are about to go to another process. */
+  /** Slots in which no effect may start because they are being handed off to another process. */
   private final BitSet held = new BitSet();
 
-  /** Slots that are to go to another process once no effect runs in them. */
+  /** Slots to hand off as soon as no effect runs in them. */
   private BitSet parting = new BitSet();
 
   private long partUntilNanos;
 
   private long partFromNanos;
 
-  /** Those of them for which that has come; they are held. */
+  /** Slots that have become ready for handoff. They are also in {@link #held}. */
   private BitSet parted = new BitSet();
 
   private Runnable onParted = () -> {};
 
   private boolean stopped;
 
-  /** Whether this node is about to close: what may run only once is left to the next leader. */
+  /** Whether this node is shutting down and leaves at-most-once effects to its successor. */
   private volatile boolean draining;
   private volatile boolean drainingAll;
 
-  /** Of the last activation in which an effect was to start. */
+  /** The term or epoch of the most recent try to start an effect. */
   private long actingTerm = NO_TERM;
 
   private EngineRuntime.@Nullable Cancellable timer;
@@ -106,10 +107,10 @@ final class EffectGuard {
 
   /** Watches one deadline, the lease's or the grace period's, for the effects that depend on it. */
   private static final class Expiry {
-    /** Asked since the deadline was last seen to be far enough away. */
+    /** The renewal requested since the deadline came near, or null. */
     private @Nullable Question question;
 
-    /** Adds a question to {@code toAsk} if the deadline is near, and the {@code effects} to {@code lost} if it has passed for good. */
+    /** Requests a renewal if the deadline is near, and adds {@code effects} to {@code lost} if the renewal failed. */
     void check(long leftNanos, List<Branch> effects, List<Question> toAsk, List<Branch> lost) {
       if (leftNanos > ASK_NANOS || effects.isEmpty()) {
         question = null;
@@ -123,9 +124,9 @@ final class EffectGuard {
     }
   }
 
-  /** Whether this node may still act. */
+  /** A pending request to renew the lease. */
   private static final class Question {
-    /** Whether it was asked before the lease was over: then the answer has to come before that, too. */
+    /** Whether the request was sent before the lease expired. If so, the response must also arrive before then. */
     final boolean inTime;
 
     int looks;
@@ -143,8 +144,8 @@ final class EffectGuard {
   }
 
   /**
-   * How many bodies run here for which no workflow waits: their time was over, they were cancelled, or the node leads no more,
-   * and they did not listen.
+   * The number of abandoned bodies: they ignored the interrupt after a timeout, a cancellation or the loss of the
+   * lease, and are still running.
    */
   private final AtomicInteger left = new AtomicInteger();
 
@@ -157,17 +158,17 @@ final class EffectGuard {
   }
 
   /**
-   * Lets an effect start, or has the thread woken when it is worth asking again; in a term whose leadership was handed
-   * over, never.
+   * Registers an effect as running if it may start. Otherwise returns false, and the branch is woken when it should
+   * retry. No effect starts in a term whose leadership was transferred.
    *
-   * @param term of the activation on whose behalf it would run
+   * @param term the term or epoch in which the effect would run
    */
   boolean tryStart(Branch who, long term) {
     try (ShortLock _ = lock.hold()) {
       if (stopped) {
         return false;
       }
-      // An epoch may have the same number.
+      // An owner's epoch may have the same number as that term.
       if (term == handedOverTerm && mandate.isOfLeader()) {
         barred.add(who);
         return false;
@@ -179,8 +180,8 @@ final class EffectGuard {
       }
       actingTerm = term;
       if (leaseLeftNanos() > 0) {
-        // Asked after the permit was looked at: with a change of the table a permit may count that did not before, while this run has
-        // yet to hear that it is another process's.
+        // Checked after the lease: a change of the owner table can make a lease valid before this run has learned that
+        // it belongs to another process.
         if (!mandate.covers(slot(who), term)) {
           return false;
         }
@@ -194,7 +195,7 @@ final class EffectGuard {
     }
   }
 
-  /** Workflows may have owners from now on: what keeps effects from beginning in a term of a leader does not hold for these. */
+  /** Wakes the branches blocked by a leadership transfer. That block does not apply once workflows have owners. */
   void ownershipChanged() {
     List<Branch> again;
     try (ShortLock _ = lock.hold()) {
@@ -204,7 +205,7 @@ final class EffectGuard {
     again.forEach(branch -> branch.wakeUp());
   }
 
-  /** Interrupts all effects, and lets none begin any more. */
+  /** Interrupts all effects and prevents new ones from starting. */
   void stop() {
     List<Branch> interrupted;
     try (ShortLock _ = lock.hold()) {
@@ -215,9 +216,9 @@ final class EffectGuard {
   }
 
   /**
-   * From now on no effect begins here that may run only once: it might not end before the node does.
+   * Stops starting at-most-once effects, because they might not finish before the node shuts down.
    *
-   * @param all whether no other one does either, as other processes go on with the workflows
+   * @param all whether to stop starting all other effects too, because other processes take over the workflows
    */
   void drain(boolean all) {
     draining = true;
@@ -226,12 +227,12 @@ final class EffectGuard {
     }
   }
 
-  /** Whether only those effects begin any more whose intents are recorded. */
+  /** Returns whether only effects with a recorded intent may still start. */
   boolean drainsAll() {
     return drainingAll;
   }
 
-  /** Whether an effect may begin that runs only once. */
+  /** Returns whether an at-most-once effect may start. */
   boolean admitsOnce(Branch who) {
     return !draining && !isHeld(slot(who));
   }
@@ -247,9 +248,9 @@ final class EffectGuard {
   }
 
   /**
-   * From now on no effect begins in the runs of some slots.
+   * Prevents effects from starting in those of the {@code wanted} slots that have no running effect.
    *
-   * @return which of the {@code wanted} ones: none in which an effect runs
+   * @return the slots that were newly blocked
    */
   BitSet hold(BitSet wanted) {
     try (ShortLock _ = lock.hold()) {
@@ -261,7 +262,7 @@ final class EffectGuard {
     }
   }
 
-  /** These slots, and no others, are to go to another process as soon as no effect runs in them, if that comes in time. */
+  /** Replaces the set of slots to hand off once no effect runs in them. The request expires at {@code untilNanos}. */
   void part(BitSet slots, long untilNanos) {
     try (ShortLock _ = lock.hold()) {
       parting = (BitSet) slots.clone();
@@ -269,35 +270,35 @@ final class EffectGuard {
     }
   }
 
-  /** None of them goes before that moment. */
+  /** Sets the earliest time at which a pending slot may become ready for handoff. */
   void partFrom(long nanos) {
     try (ShortLock _ = lock.hold()) {
       partFromNanos = nanos;
     }
   }
 
-  /** These slots, too, are to go. */
+  /** Adds slots to the pending handoff. */
   void partAlso(BitSet slots) {
     try (ShortLock _ = lock.hold()) {
       parting.or(slots);
     }
   }
 
-  /** The slots that are to go, and whose effects have yet to end. */
+  /** Returns the slots whose handoff is waiting for effects to end. */
   BitSet parting() {
     try (ShortLock _ = lock.hold()) {
       return (BitSet) parting.clone();
     }
   }
 
-  /** {@code action} is told, soon afterwards, that slots can go. */
+  /** Sets the callback that runs shortly after slots become ready for handoff. */
   void onParted(Runnable action) {
     try (ShortLock _ = lock.hold()) {
       onParted = action;
     }
   }
 
-  /** The slots that can go, and are held since. */
+  /** Returns and clears the set of slots that are ready for handoff. They remain blocked. */
   BitSet parted() {
     try (ShortLock _ = lock.hold()) {
       BitSet all = parted;
@@ -307,8 +308,10 @@ final class EffectGuard {
   }
 
   /**
-   * Whether a branch that wants to begin an effect has to wait, since its run can now go to another process: nothing of that branch is
-   * under way.
+   * Marks the branch's slot as ready if its handoff is pending and no effect runs in it. The branch must have no
+   * effect in flight.
+   *
+   * @return true if the slot was marked, so the branch must not start its effect
    */
   boolean parts(Branch who) {
     try (ShortLock _ = lock.hold()) {
@@ -333,14 +336,14 @@ final class EffectGuard {
     running.keySet().forEach(who -> slots.clear(slot(who)));
   }
 
-  /** From now on effects may begin in the runs of these slots again. */
+  /** Lets effects start in these slots again. */
   void release(BitSet slots) {
     try (ShortLock _ = lock.hold()) {
       held.andNot(slots);
     }
   }
 
-  /** An effect has ended, or its thread no longer waits to run one. */
+  /** Unregisters a branch whose effect has ended or that no longer waits to start one. */
   void finished(Branch who) {
     try (ShortLock _ = lock.hold()) {
       running.remove(who);
@@ -349,34 +352,33 @@ final class EffectGuard {
     }
   }
 
-  /** Whether a workflow may go on without one more effect. */
+  /** Returns whether the limit allows one more effect to be abandoned. */
   boolean mayLeave() {
     return left.get() < MAX_LEFT;
   }
 
-  /** A workflow goes on without an effect whose body still runs. */
+  /** Counts an effect that was abandoned while its body is still running. */
   void leftToItself() {
     left.incrementAndGet();
   }
 
-  /** The body of an effect has ended for which no workflow waits. */
+  /** Records that the body of an abandoned effect has returned. */
   void leftHasEnded() {
     left.decrementAndGet();
   }
 
-  /** How many bodies run here for which no workflow waits. */
+  /** Returns the number of abandoned bodies that are still running. */
   int left() {
     return left.get();
   }
 
-  /** How many effects run. */
   int running() {
     try (ShortLock _ = lock.hold()) {
       return running.size();
     }
   }
 
-  /** For how long the oldest of them runs; 0 if there is none. */
+  /** Returns how long the oldest running effect has been running, or 0 if there is none. */
   long oldestNanos() {
     try (ShortLock _ = lock.hold()) {
       return running.isEmpty() ? 0 : runtime.nanoTime() - running.values().iterator().next();
@@ -384,9 +386,9 @@ final class EffectGuard {
   }
 
   /**
-   * Rule <b>Transfer</b>: effects stop before leadership is handed over, and none ever starts again in that term,
-   * since the message that makes the successor campaign may arrive after the transfer was given up, and bypasses the
-   * lease.
+   * Interrupts all effects before a leadership transfer. Rule <b>Transfer</b>: no effect starts again in that term,
+   * because the message that makes the successor campaign bypasses the lease and may arrive after the transfer was
+   * aborted.
    */
   void handOver(long term) {
     List<Branch> stopped;
@@ -397,7 +399,10 @@ final class EffectGuard {
     stopped.forEach(branch -> branch.effects().mandateLost());
   }
 
-  /** Of the term in which this node is active: it may lead another one by now, after another node has led. */
+  /**
+   * Returns the remaining lease for the term in which this node is active. It may lead a later term by now, with
+   * another leader in between.
+   */
   private long leaseLeftNanos() {
     return leftNanos(mandate.untilNanos(actingTerm));
   }
@@ -465,7 +470,7 @@ final class EffectGuard {
     return slots;
   }
 
-  /** Whether no answer to the question can be waited for any longer. */
+  /** Counts one check, and returns whether to stop waiting for the renewal. */
   private static boolean isUnanswered(Question question) {
     return question.failed || question.inTime || ++question.looks >= MAX_LOOKS;
   }

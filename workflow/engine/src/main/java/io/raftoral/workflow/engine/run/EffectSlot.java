@@ -10,14 +10,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A branch's right to run an effect, and the effect that runs. Everything is guarded by the run's lock; the methods of
- * the first half are called on the branch's thread.
+ * Tracks the side effect that a branch is running, and the branch's right to run an at-most-once effect.
+ *
+ * <p>All state is guarded by the run's lock. The methods of the first section are called on the branch's thread.
  */
 final class EffectSlot {
-  /** How long an effect may take to end that was interrupted. After that its workflow goes on without it. */
+  /** How long an interrupted effect has to return before the workflow abandons it. */
   static final long LISTEN_MS = 250;
 
-  /** How soon it is asked again whether that may be. */
+  /** The delay before another try to abandon an effect, if too many are abandoned already. */
   private static final long AGAIN_MS = 1_000;
 
   private static final Logger LOG = QueuedLog.of(EffectSlot.class);
@@ -28,23 +29,23 @@ final class EffectSlot {
 
   private Right right = Right.NONE;
 
-  /** The position for which the right is, and where the effect has its outcome; 0 if there never was one. */
+  /** The position of the effect to which the execution right applies; 0 if none was ever requested. */
   private long rightAt;
 
-  /** Where the last effect that began has its outcome. */
+  /** The position of the outcome of the most recently started effect. */
   private long lastAt;
 
   private @Nullable RunningEffect running;
 
-  /** What the effect that is to begin waits for; null if none does. */
+  /** The queue permit that the next effect is waiting for, or null. */
   private Places.@Nullable Asked awaited;
 
-  /** Where an at-most-once effect's right to run stands. */
+  /** The state of the right to run an at-most-once effect. */
   private enum Right {
     NONE,
     PROPOSED,
     HELD,
-    /** It was used. The position may still lack its outcome, if an error got in the way; it is not run again. */
+    /** The effect has started and must not run again, even if an error prevented its outcome from being recorded. */
     USED
   }
 
@@ -55,16 +56,19 @@ final class EffectSlot {
     private final long limitMs;
     private final ReportedProgress progress;
 
-    /** What the journal gets if its time is over and it does not end; null if whoever comes next finds out. */
+    /**
+     * Supplies the outcome to record if the effect times out and does not return; null if the next incarnation
+     * determines the outcome.
+     */
     private final @Nullable Supplier<Outcome> late;
 
-    /** Its own thread; null if it runs on the branch's. */
+    /** The effect's own thread; null if it runs on the branch's thread. */
     private EngineRuntime.@Nullable EngineThread beside;
 
-    /** When it began, and when it is interrupted. */
+    /** The start time and the deadline. */
     private Operation.@Nullable Span span;
 
-    /** Free when the body has returned; null if it has none. */
+    /** The queue permit to release when the body returns; null if there is none. */
     private final Places.@Nullable Asked place;
 
     private long token;
@@ -72,7 +76,7 @@ final class EffectSlot {
     private boolean timedOut;
     private boolean cancelled;
 
-    /** Whether its body still runs although the workflow does not wait for it any more. */
+    /** Whether the workflow stopped waiting for the effect while the body was still running. */
     private boolean left;
 
     private boolean returned;
@@ -98,22 +102,21 @@ final class EffectSlot {
       this.late = late;
     }
 
-    /** Its fencing token. */
+    /** Returns the fencing token. */
     long token() {
       return token;
     }
 
-    /** Whether the branch goes on without it. */
+    /** Returns whether the branch has stopped waiting for the body to return. */
     boolean wasLeft() {
       return left;
     }
 
-    /** Whether its own thread has ended, or the branch goes on without it. Any thread. */
+    /** Returns whether the effect's own thread has ended or the effect was abandoned. Any thread. */
     boolean isOver() {
       return over;
     }
 
-    /** Whether its time was over. */
     boolean timedOut() {
       return timedOut;
     }
@@ -123,7 +126,7 @@ final class EffectSlot {
       return committed && !left;
     }
 
-    /** Whether it was interrupted because its branch is to end. */
+    /** Returns whether the effect was interrupted because its branch was cancelled. */
     boolean cancelled() {
       return cancelled;
     }
@@ -138,17 +141,17 @@ final class EffectSlot {
   // -------------------------------------------------------------------------------- on the branch's thread
 
   /**
-   * Rule <b>At most once</b>: the right to run belongs to the incarnation that proposed the intent, once, after it was
-   * applied. Uses no clock.
+   * Waits for the right to run an at-most-once effect. Rule <b>At most once</b>: only the incarnation that proposed
+   * the intent may run the effect, once, after the intent has been applied. The rule does not depend on clocks.
    *
-   * @return false if another incarnation holds it: the outcome is unknown
+   * @return false if another incarnation holds the right, so the outcome is unknown
    */
   boolean acquireExecution() {
     branch.until(this::isRightDecided);
     return rightHere() == Right.HELD;
   }
 
-  /** Where the right for the branch's next position stands. */
+  /** Returns the state of the execution right for the branch's next position. */
   private Right rightHere() {
     return rightAt == branch.journal().position() + 1 ? right : Right.NONE;
   }
@@ -173,13 +176,14 @@ final class EffectSlot {
   }
 
   /**
-   * Waits for the lease and begins an effect. All outcomes have to be committed already.
+   * Waits for the lease and registers an effect as running. All earlier outcomes must be committed.
    *
-   * @param name for people
-   * @param cancellable whether it is interrupted when its branch is to end
-   * @param limitMs how long it may take, {@link EffectCall#NO_LIMIT} if as long as it does
-   * @param late what the journal gets if its time is over and its body holds this thread; null if whoever comes next finds out
-   * @param place that it has, and gives back when its body has returned; null if it needs none
+   * @param name describes the effect in log messages
+   * @param cancellable whether cancelling the branch interrupts the effect
+   * @param limitMs the timeout, or {@link EffectCall#NO_LIMIT}
+   * @param late supplies the outcome to record if the effect times out and its body keeps this thread; null if the
+   *     next incarnation determines the outcome
+   * @param place the queue permit to release when the body returns; null if none is needed
    */
   RunningEffect begin(
       String name,
@@ -193,7 +197,7 @@ final class EffectSlot {
     return effect;
   }
 
-  /** The effect that is to begin waits for this; null if for nothing any more. */
+  /** Records the queue permit that the next effect is waiting for; null clears it. */
   void awaits(Places.@Nullable Asked place) {
     try (ShortLock _ = host.hold()) {
       awaited = place;
@@ -201,7 +205,8 @@ final class EffectSlot {
   }
 
   private boolean begins(RunningEffect effect) {
-    // At each try, as others' tokens grow while it waits. And first: one that is read later may be the next owner's.
+    // Read on every try, because other tokens grow during the wait. Read before the lease check, because a token read
+    // afterwards could be the next owner's.
     long token = services.ownership().token(epoch());
     if (effect.place != null && !effect.place.isCurrent()
         || !isUnderWay() && (services.lease().drainsAll() || services.lease().parts(branch))
@@ -222,7 +227,7 @@ final class EffectSlot {
     return true;
   }
 
-  /** Runs an effect that has begun on a thread of its own, and tells the branch's when it is over. */
+  /** Runs a started effect on a separate thread, and wakes the branch when it has finished. */
   void runBeside(RunningEffect effect, String name, boolean platform, Runnable body) {
     Runnable task =
         () -> {
@@ -245,7 +250,10 @@ final class EffectSlot {
     }
   }
 
-  /** Whether its workflow still waits for it: a busy machine may take long to start a thread, and others may act by then. */
+  /**
+   * Returns whether the workflow still waits for the effect. A busy machine may take so long to start the thread that
+   * another node owns the run by then.
+   */
   private boolean isWanted(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
       return !effect.left;
@@ -253,9 +261,9 @@ final class EffectSlot {
   }
 
   /**
-   * The body of an effect has returned, on whichever thread it ran.
+   * Records that the body has returned, and releases its queue permit. Any thread.
    *
-   * @param failed whether it has thrown something: if it was interrupted, that tells nothing of those whom it has called
+   * @param failed whether the body threw; after an interrupt, the remote service may still be processing the call
    */
   void returned(RunningEffect effect, boolean failed) {
     boolean cutShort;
@@ -273,19 +281,19 @@ final class EffectSlot {
     }
   }
 
-  /** On whose behalf this thread acts: the epoch of the run's slot, or the leader's term where there are no owners. */
+  /** Returns the epoch of the run's slot, or the leader's term if the cluster has no owners. */
   long epoch() {
     try (ShortLock _ = host.hold()) {
       return branch.journal().author().epoch();
     }
   }
 
-  /** Ends an effect. After it nothing interrupts this thread on the effect's account. */
+  /** Ends the running effect. Afterwards this thread receives no more interrupts meant for the effect. */
   void end() {
     try (ShortLock _ = host.hold()) {
       running = null;
       branch.incarnation().effectEnds();
-      // What was handled meanwhile has taken the positions before.
+      // Signals and updates handled during the effect have taken the preceding positions.
       lastAt = branch.journal().position() + 1;
       branch.moves();
       services.lease().finished(branch);
@@ -301,27 +309,30 @@ final class EffectSlot {
 
   // -------------------------------------------------------------------------------- under the run's lock
 
-  /** Whether an effect that runs at most once has begun here, and only this node could know what became of it. */
+  /**
+   * Returns whether this node has proposed the intent of an at-most-once effect whose outcome is not confirmed yet. No
+   * other node can know that outcome.
+   */
   boolean owesOutcome() {
     return !branch.journal().isConfirmed(rightAt);
   }
 
-  /** Whether an effect would be lost or repeated if another process went on from the journal as it is. */
+  /** Returns whether an effect would be lost or repeated if another process resumed from the current journal. */
   boolean isUnderWay() {
     return running != null || owesOutcome() || !branch.journal().isConfirmed(lastAt);
   }
 
-  /** What the effect that is to begin waits for; null if none does. */
+  /** Returns the queue permit that the next effect is waiting for, or null. */
   Places.@Nullable Asked awaited() {
     return awaited;
   }
 
-  /** When the effect began that runs here, and when it is interrupted; null if none runs. */
+  /** Returns the start time and deadline of the running effect, or null if none is running. */
   Operation.@Nullable Span span() {
     return running == null ? null : running.span;
   }
 
-  /** The effect's own thread, null if none runs or if it runs on the branch's. */
+  /** Returns the effect's own thread, or null if no effect is running or it runs on the branch's thread. */
   EngineRuntime.@Nullable EngineThread beside() {
     return running == null ? null : running.beside;
   }
@@ -339,12 +350,12 @@ final class EffectSlot {
     }
   }
 
-  /** The own intent was applied. */
+  /** Called when this incarnation's intent has been applied. */
   void intentHeld() {
     right = Right.HELD;
   }
 
-  /** The lease ended, or leadership is handed over, while the effect ran. */
+  /** Called when the lease has ended or leadership is being transferred. Does nothing if no effect is running. */
   void mandateLost() {
     try (ShortLock _ = host.hold()) {
       if (running != null) {
@@ -353,7 +364,7 @@ final class EffectSlot {
     }
   }
 
-  /** An effect takes too long. */
+  /** Interrupts an effect that has exceeded its timeout, if it is still running. */
   void timedOut(RunningEffect late) {
     try (ShortLock _ = host.hold()) {
       if (running == late && !late.timedOut) {
@@ -363,7 +374,7 @@ final class EffectSlot {
     }
   }
 
-  /** The run or the branch is to end: interrupts the effect if it is this branch, which does not know it yet. */
+  /** Interrupts the running effect if this branch has a cancellation that has not been delivered yet. */
   void cancel() {
     try (ShortLock _ = host.hold()) {
       if (running != null && running.cancellable && !running.cancelled && branch.scope().pendingCancel() != null) {
@@ -415,7 +426,7 @@ final class EffectSlot {
     services.runtime().schedule(delayMs, () -> leave(effect));
   }
 
-  /** The branch goes on without an effect that was to end and does not. */
+  /** Lets the branch continue without an effect that was interrupted and has not returned. */
   private void leave(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
       if (running != effect || effect.returned || !host.isCurrent(branch.incarnation())) {
@@ -429,14 +440,15 @@ final class EffectSlot {
       String id = host.info().workflowId();
       if (!services.lease().mayLeave()) {
         LOG.warn(
-            "{} waits for {}, which was interrupted and does not end: {} others do not either", id, effect.name, EffectGuard.MAX_LEFT);
+            "{} is blocked by {}, which ignores its interrupt: the limit of {} abandoned effects is reached",
+            id, effect.name, EffectGuard.MAX_LEFT);
         leaveLater(effect, AGAIN_MS);
         return;
       }
-      LOG.warn("{} goes on without {}, which was interrupted and does not end", id, effect.name);
+      LOG.warn("{} abandons {}, which has not returned after an interrupt", id, effect.name);
       left(effect);
       if (effect.beside == null) {
-        // The branch's thread does not come back: another one takes its place, and finds the outcome in the journal.
+        // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the journal.
         if (effect.timedOut && effect.late != null) {
           record(effect.late.get());
         }
@@ -453,7 +465,7 @@ final class EffectSlot {
       branch.journal().add(services.sealed(late).encode());
       branch.journal().flush();
     } catch (PayloadException withoutKey) {
-      LOG.warn("{}; {} goes on as after a failover", withoutKey.getMessage(), host.info().workflowId());
+      LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
     }
   }
 
@@ -468,7 +480,7 @@ final class EffectSlot {
     }
   }
 
-  /** An effect in flight is interrupted. */
+  /** Abandons and interrupts the running effect, if there is one. */
   void die() {
     services.lease().finished(branch);
     if (running != null) {

@@ -17,15 +17,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Structured parallel branches. A branch has a thread and a journal of its own; which position an operation has depends
- * on its branch alone, never on how threads are scheduled. What does depend on that, which branch decides, is an outcome
- * of the branch that has forked them.
+ * Forks and joins structured parallel branches.
  *
- * <p>A branch that forks waits until all of its branches have ended, the losers too: nothing of them is left when it goes
- * on. It decides only by branches whose outcomes are all committed; otherwise its decision could survive them.
+ * <p>Each branch has its own thread and journal, so an operation's position depends only on its branch and never on
+ * thread scheduling. Which branch decides the join does depend on scheduling, so it is recorded as an outcome of the
+ * parent branch.
+ *
+ * <p>The parent continues only after all its branches have ended, including the losers. It considers only branches
+ * whose outcomes are all committed; otherwise its decision could survive a failover that loses those outcomes.
  */
 final class ForkJoin {
-  /** How many branches may be forked at once. */
+  /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
   private static final String LOST = "another branch was decisive";
@@ -36,7 +38,7 @@ final class ForkJoin {
   private final RunContext context;
   private final Incarnation incarnation;
 
-  /** Its lock guards branches. */
+  /** Provides the run's lock, which guards the branches. */
   private final RunHost host;
 
   ForkJoin(RunContext context, Incarnation incarnation, RunHost host) {
@@ -46,8 +48,8 @@ final class ForkJoin {
   }
 
   /**
-   * Lets branches begin in their order, when enough of those before them have succeeded. So a branch that has begun on one node can
-   * begin on every other one that has its journal, and nothing needs to be recorded.
+   * Limits concurrency by starting branches in index order, each once enough others have succeeded. A branch that has
+   * started on one node can therefore start on every node that has its journal, and nothing needs to be recorded.
    */
   private final class Turns {
     private final List<? extends Task<?>> tasks;
@@ -57,7 +59,7 @@ final class ForkJoin {
 
     private int succeeded;
 
-    /** Whether it is decided that all are to end: those that have not begun learn of it when they do. */
+    /** Whether all branches are being cancelled. Those that have not started see the cancellation when they do. */
     private boolean over;
 
     Turns(List<? extends Task<?>> tasks, int atOnce) {
@@ -65,7 +67,7 @@ final class ForkJoin {
       this.atOnce = atOnce;
     }
 
-    /** Waits on the thread of a branch until that may begin. */
+    /** Blocks the branch's thread until the branch may start. */
     void await(Branch branch, int index) {
       if (index >= atOnce) {
         branch.until(() -> over || index - succeeded < atOnce, RunHead.NEVER, true);
@@ -73,7 +75,7 @@ final class ForkJoin {
       }
     }
 
-    /** A branch has ended: the next one may begin, unless a failure is about to end them all. */
+    /** Lets the next branch start, unless the finished one failed, which is about to cancel them all. */
     void ended(Task<?> task) {
       try (ShortLock _ = host.hold()) {
         int next = atOnce + succeeded;
@@ -87,7 +89,7 @@ final class ForkJoin {
       }
     }
 
-    /** Has nobody wait any more. The caller wakes the threads. */
+    /** Lifts the limit for all waiting branches. The caller wakes their threads. */
     void over() {
       try (ShortLock _ = host.hold()) {
         over = true;
@@ -95,7 +97,7 @@ final class ForkJoin {
     }
   }
 
-  /** One branch on its way. The results are written by its thread before it is over, and read after. */
+  /** A forked branch and its result. The result is written by the branch's thread, and read after it has finished. */
   private static final class Task<T extends @Nullable Object> {
     private final Branch branch;
     private @Nullable T value;
@@ -130,7 +132,7 @@ final class ForkJoin {
     return values;
   }
 
-  @SuppressWarnings("NullAway") // likewise
+  @SuppressWarnings("NullAway") // a value is null only if T may be
   <T extends @Nullable Object> T one(Outcome.Join join, List<? extends Callable<? extends T>> codes) {
     if (codes.isEmpty()) {
       throw new IllegalArgumentException("there is no branch that could be decisive");
@@ -144,7 +146,10 @@ final class ForkJoin {
     return decisive.value;
   }
 
-  /** Runs the branches, {@code atOnce} at a time; returns which was decisive. All are over then. */
+  /**
+   * Runs the branches, at most {@code atOnce} concurrently, until all have ended. Returns the index of the deciding
+   * branch, or {@link #TOGETHER} if no single branch decided.
+   */
   private <T extends @Nullable Object> int join(
       Outcome.Join join, List<? extends Callable<? extends T>> codes, List<Task<T>> tasks, int atOnce) {
     int count = codes.size();
@@ -160,7 +165,7 @@ final class ForkJoin {
           forkedHere[0] = true;
           return new Outcome.Forked(join, count);
         });
-    // The base of a branch whose fork is not in the journal yet: its first outcome continues its forker's.
+    // If the fork is not in the journal yet, a branch's first outcome continues the parent's outcomes.
     long emptyBase = forkedHere[0] ? -1 : 0;
     Turns turns = new Turns(tasks, atOnce);
     start(parent, emptyBase, codes, tasks, turns);
@@ -177,14 +182,14 @@ final class ForkJoin {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      // A signal's handler has failed. The code learns of that when nothing is left of its branches.
+      // A signal handler has failed. Rethrow only after all branches have ended.
       turns.over();
       release(tasks, null, DESERTED);
       awaitEnd(parent, tasks);
       throw thrown;
     }
     awaitEnd(parent, tasks);
-    // Where one had to succeed and all have failed, the forker is told what became of the first.
+    // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int told = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
     if (told != TOGETHER && tasks.get(told).branch.scope().wasCancelled()) {
       parent.scope().cancelDelivered();
@@ -192,7 +197,7 @@ final class ForkJoin {
     return decidedBy;
   }
 
-  /** Waits until something was decided; handles signals and updates meanwhile. */
+  /** Waits for the join decision, handling signals and updates in the meantime. */
   private int joined(Branch.Waiting decision) {
     return ((Outcome.Joined) context.waits().await(Operation.Joining::new, decision)).decidedBy();
   }
@@ -252,7 +257,7 @@ final class ForkJoin {
     return all ? new Outcome.Joined(TOGETHER) : null;
   }
 
-  /** Tells all but one that they are to end. */
+  /** Cancels all unfinished branches except {@code decisive}. */
   private <T extends @Nullable Object> void release(
       List<Task<T>> tasks, @Nullable Task<T> decisive, String reason) {
     try (ShortLock _ = host.hold()) {
@@ -261,7 +266,7 @@ final class ForkJoin {
           task.branch.scope().cancel(reason);
         }
       }
-      // Those that they have forked are to end as well.
+      // Propagate the cancellation to the branches that they have forked.
       incarnation.cancelRequested();
     }
   }
@@ -272,7 +277,7 @@ final class ForkJoin {
     }
   }
 
-  /** Needs the lock. */
+  /** The caller must hold the run's lock. */
   private static <T extends @Nullable Object> boolean areOver(List<Task<T>> tasks) {
     return tasks.stream().allMatch(task -> task.branch.isFinished());
   }

@@ -13,42 +13,46 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Places that a busy process passes from one of its side effects to the next, without a command. The group counts such a place as taken all
- * the while and one body has it at a time, so the limit holds as for any other.
+ * Caches queue permits so that a busy process can pass them from one side effect to the next without a command. The
+ * group counts a cached permit as taken, and only one body uses it at a time, so the queue's limit still holds.
  *
- * <p>How long a loan lasts is {@linkplain Lending the queue's word}. The process tells the group now and then who has the place, and gives
- * back those that it does not need. While the queue is full, most effects wait for them without asking: see {@link WaitingEffects}.
+ * <p>The queue {@linkplain Lending decides} how long a permit may be cached. The process periodically reports which
+ * effect holds each permit, and releases the permits it does not need. While the queue is full, most effects wait for
+ * a cached permit without sending a request: see {@link WaitingEffects}.
  *
- * <p>Places are known by the numbers that {@link Places} gives them, and guarded by its lock.
+ * <p>Permits are identified by the numbers that {@link Places} assigns. All state is guarded by its lock.
  */
 final class LentPlaces {
-  /** In place of a number. */
+  /** Stands for "no permit" or "no request". */
   static final long NONE = 0;
 
-  /** How often {@link #sweep} is due. */
+  /** The interval between calls to {@link #sweep}. */
   static final long SWEEP_MS = 20;
 
-  /** How long a loan lasts while others wait. Under load it takes about as long until the group knows that those of this process do not. */
+  /**
+   * How long a permit stays cached under contention. Under load the group needs about this long to learn that this
+   * process's effects are no longer waiting.
+   */
   private static final long BRIEF_NANOS = 25_000_000;
 
-  /** How long it lasts at most if the place has not served a {@linkplain WaitingEffects party} by then. */
+  /** The longest that a permit stays cached in order to serve a {@linkplain WaitingEffects batch}. */
   private static final long PARTY_NANOS = 250_000_000;
 
-  /** How often the group is told who has a place. */
+  /** The interval at which a permit's current holder is reported to the group. */
   private static final long REPORT_NANOS = 250_000_000;
 
-  /** So many places stay spare though they are not used: one effect that finds none holds up all that come behind it. */
+  /** The number of idle permits to keep. An effect that finds none delays all the effects behind it. */
   private static final int RESERVE = 8;
 
-  /** In which time effects are counted, to see whether the process is busy. */
+  /** The window in which effects are counted to decide whether the process is busy. */
   private static final long BUSY_NANOS = 100_000_000;
 
-  /** What is left to {@link Places}. */
+  /** The operations that {@link Places} performs for the cache. */
   interface Borrower extends WaitingEffects.Effects {
-    /** Tells the group which effect has a place, and how often it was passed on. */
+    /** Reports to the group which effect holds a permit, and how often the permit was passed on. */
     void report(long number, Command.Ref run, String effect, long passes);
 
-    /** Gives back a place that nobody has. */
+    /** Releases an idle permit. */
     void giveBackSpare(long number);
   }
 
@@ -59,23 +63,23 @@ final class LentPlaces {
   private final Map<Long, Loan> loans = new LinkedHashMap<>();
   private boolean closed;
 
-  /** For a process that is busy when so many effects want a place of one queue in a tenth of a second. */
+  /** Creates a cache that is used once {@code busyEffects} effects request a permit of one queue within 100 ms. */
   LentPlaces(EngineRuntime runtime, int busyEffects, Borrower borrower) {
     this.runtime = runtime;
     this.busyEffects = busyEffects;
     this.borrower = borrower;
   }
 
-  /** The effects of this process with one queue and priority, and without a key. */
+  /** The cached permits and waiting effects of one queue and priority. Effects with a key are excluded. */
   private final class Line {
     final WaitingEffects waiting = new WaitingEffects(borrower);
 
-    /** The one that was used last is at the end, so that those which are too many stay unused. */
+    /** Idle permits, used in LIFO order so that surplus permits stay unused. */
     final ArrayDeque<Loan> spare = new ArrayDeque<>();
 
     final Set<Loan> loans = new LinkedHashSet<>();
 
-    /** Whether effects that come are held back: the queue has no room, or had none a moment ago, and its places serve parties. */
+    /** Whether new effects defer their requests: the queue is or just was full, and its permits serve batches. */
     boolean isFull;
 
     long countedFromNanos;
@@ -88,14 +92,14 @@ final class LentPlaces {
     final long number;
     Lending lending = Lending.FREELY;
 
-    /** Since when others wait, and how often it had been passed on by then. */
+    /** When contention began. The next field is the number of passes at that time. */
     long wantedNanos;
 
     long wantedPasses;
     long passes;
     long reportedNanos;
 
-    /** Who has had it last, unless the group knows that. */
+    /** The run that last held the permit; null if that has been reported. */
     Command.@Nullable Ref run;
 
     String effect = "";
@@ -122,7 +126,7 @@ final class LentPlaces {
     }
   }
 
-  /** Whether an effect that waits so may find a place without asking, and before a party has had one. */
+  /** Returns whether an effect is likely to get a cached permit with less than a batch waiting ahead of it. */
   boolean isQuick(QueueEntry entry) {
     Line line = lines.get(entry);
     return line != null && !line.loans.isEmpty() && !line.waiting.holdsAParty();
@@ -138,7 +142,7 @@ final class LentPlaces {
     return !loans.isEmpty();
   }
 
-  /** An effect wants a place. Returns a spare one, which it has from now on, or {@link #NONE}. */
+  /** Counts an effect that needs a permit, and assigns an idle permit to it. Returns its number, or {@link #NONE}. */
   long take(QueueEntry entry, Command.Ref run, String effect) {
     if (!entry.key().isEmpty()) {
       return NONE;
@@ -170,25 +174,25 @@ final class LentPlaces {
     return nowNanos - line.countedFromNanos < 2 * BUSY_NANOS && Math.max(line.effects, line.effectsBefore) >= busyEffects;
   }
 
-  /** An effect has asked the group under this number. */
+  /** Records that an effect has sent the request with this number. */
   void asked(QueueEntry entry, long number) {
     if (entry.key().isEmpty()) {
       line(entry).waiting.asked(number);
     }
   }
 
-  /** Whether an effect that has found no spare place is to be {@linkplain #holdBack held back}, and not to ask. */
+  /** Returns whether an effect that found no idle permit should {@linkplain #holdBack defer} its request. */
   boolean isFull(QueueEntry entry) {
     Line line = entry.key().isEmpty() ? lines.get(entry) : null;
     return line != null && line.isFull;
   }
 
-  /** An effect waits under this number, and has not asked. */
+  /** Records that an effect waits under this number without having sent a request. */
   void holdBack(QueueEntry entry, long number) {
     line(entry).waiting.holdBack(number, runtime.nanoTime());
   }
 
-  /** The {@linkplain #firstWaiting first} effect does not wait for the answer to its question any more. Returns whether another one does. */
+  /** Transfers the request of the {@linkplain #firstWaiting first} effect to another. Returns whether one took it. */
   boolean bequeaths(QueueEntry entry, long question) {
     return line(entry).waiting.bequeaths(question);
   }
@@ -197,7 +201,7 @@ final class LentPlaces {
     return lines.computeIfAbsent(entry, _ -> new Line());
   }
 
-  /** The queue lends its places so to the effects of a line. */
+  /** Adjusts the deferral of requests to the queue's lending mode. */
   private static void lends(Line line, Lending lending) {
     switch (lending) {
       case TO_A_PARTY -> {
@@ -212,7 +216,7 @@ final class LentPlaces {
     }
   }
 
-  /** The group has given a place. It is passed on if it may be, and this process is busy. */
+  /** Caches a granted permit if the queue allows it and this process is busy. */
   void given(QueueEntry entry, long number, Lending lending) {
     Line line = entry.key().isEmpty() ? lines.get(entry) : null;
     if (line == null || loans.containsKey(number)) {
@@ -229,7 +233,7 @@ final class LentPlaces {
     lends(line, lent ? lending : Lending.NOT);
   }
 
-  /** A place was given to the heir of a question, of whom the group does not know. */
+  /** Notes the actual holder of a permit that was granted to an inherited request, for reporting to the group. */
   void givenTo(long number, Command.Ref run, String effect) {
     Loan loan = loans.get(number);
     if (loan == null) {
@@ -240,7 +244,7 @@ final class LentPlaces {
     }
   }
 
-  /** A queue lends its places otherwise. Whoever has begun to wait for a spare one is not of this process, and gets it. */
+  /** Applies a queue's new lending mode. Under contention, idle permits are released for other processes. */
   void changed(String queue, Lending lending) {
     long nowNanos = runtime.nanoTime();
     for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && !lines.isEmpty(); priority++) {
@@ -259,19 +263,19 @@ final class LentPlaces {
     }
   }
 
-  /** Whether the effect that has this place may pass it on now. */
+  /** Returns whether the holder of this permit may pass it on now. */
   boolean mayPass(long number) {
     Loan loan = loans.get(number);
     return loan != null && !loan.spare && !loan.isOver(runtime.nanoTime());
   }
 
-  /** The number of the effect that is next to have such a place, or {@link #NONE}. */
+  /** Returns the number of the effect that is next to receive a cached permit, or {@link #NONE}. */
   long firstWaiting(QueueEntry entry) {
     Line line = lines.get(entry);
     return line == null ? NONE : line.waiting.first();
   }
 
-  /** Another effect has a place that {@linkplain #mayPass may be passed on}. */
+  /** Assigns a permit that {@linkplain #mayPass may be passed on} to another effect. */
   void pass(long number, Command.Ref run, String effect) {
     pass(loan(number), run, effect);
   }
@@ -284,7 +288,7 @@ final class LentPlaces {
     loan.spareAtSweep = false;
   }
 
-  /** A place that {@linkplain #mayPass may be passed on} is kept for the next effect that comes. */
+  /** Keeps a permit that {@linkplain #mayPass may be passed on} for the next effect. */
   void spare(long number) {
     Loan loan = loan(number);
     loan.spare = true;
@@ -294,12 +298,12 @@ final class LentPlaces {
   private Loan loan(long number) {
     Loan loan = loans.get(number);
     if (loan == null) {
-      throw new IllegalStateException("place " + number + " is not lent");
+      throw new IllegalStateException("permit " + number + " is not cached");
     }
     return loan;
   }
 
-  /** Ends the loans that are over or of no use, and tells the group of the others. */
+  /** Evicts expired and unneeded permits, and reports the holders of the others. */
   void sweep() {
     long nowNanos = runtime.nanoTime();
     for (Loan loan : List.copyOf(loans.values())) {
@@ -333,7 +337,7 @@ final class LentPlaces {
     }
   }
 
-  /** A place is not passed on any more, if it was lent at all. */
+  /** Removes a permit from the cache, if it is cached, without releasing it. */
   void forget(long number) {
     Loan loan = loans.remove(number);
     if (loan != null) {
@@ -345,25 +349,25 @@ final class LentPlaces {
     }
   }
 
-  /** No place that the process has now is passed on any more: the group may not count it. Those that are held back are left to the caller. */
+  /** Evicts all permits, because the group may no longer count them. The caller handles deferred requests. */
   void endAll() {
     List.copyOf(loans.values()).forEach(this::end);
     lines.values().forEach(line -> line.isFull = false);
   }
 
-  /** The same for good: what a process has when it ends is idle for long. */
+  /** Disables the cache permanently: permits that a process holds when it exits stay unused for a long time. */
   void close() {
     closed = true;
     endAll();
     askAll();
   }
 
-  /** All effects ask that were held back. */
+  /** Sends all deferred requests. */
   void askAll() {
     lines.values().forEach(line -> line.waiting.askAll());
   }
 
-  /** Lets go of what is known about effects that wait no more, and queues that are not used. */
+  /** Removes the effects that no longer wait and the queues that are unused. */
   void tidy() {
     long nowNanos = runtime.nanoTime();
     lines.values().removeIf(line -> line.waiting.tidy() && line.loans.isEmpty() && !isBusy(line, nowNanos));

@@ -6,10 +6,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Branches with an outcome that waits for the next one, to share a command with it. Most code that has the outcome of an effect asks for
- * something else at once, or ends. If it does not, the outcome leaves alone a moment later. So does a
- * place of a queue that the effect has had. Any thread; no lock is held for long, and
- * none that all share.
+ * Delays outcomes and permit releases briefly so that they can share a command with what follows them.
+ *
+ * <p>After a side effect, most workflow code immediately performs another operation or finishes. If it does not, the
+ * outcome and the release of the effect's queue permit are sent after {@link #MOMENT_MS}.
+ *
+ * <p>Thread-safe. No lock is held for long, and none is shared by all senders.
  */
 final class Lingering {
   private static final long MOMENT_MS = 5;
@@ -22,12 +24,12 @@ final class Lingering {
     this.runtime = runtime;
   }
 
-  /** A branch, or the {@link Places} that its effect has given back. */
+  /** A branch with a pending outcome, or {@link Places} with pending releases. */
   interface Sender {
     void sendLingering();
   }
 
-  /** Has it send what it has in a moment. */
+  /** Schedules a flush of the sender within {@link #MOMENT_MS}. */
   void add(Sender sender) {
     senders.add(sender);
     if (scheduled.compareAndSet(false, true)) {

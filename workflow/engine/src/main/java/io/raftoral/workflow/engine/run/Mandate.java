@@ -6,12 +6,16 @@ import io.raftoral.workflow.engine.owners.Permit;
 import java.util.BitSet;
 import java.util.function.Consumer;
 
-/** This node's right to run effects. It ends by itself, and may have been renewed while the process stood still. */
+/**
+ * The time-limited right of this node to run side effects: the owner lease or the leader lease. It expires by itself,
+ * and may have been renewed while the process was paused.
+ */
 interface Mandate {
   /**
-   * Until when no other node can act, on the monotonic clock; {@code Long.MIN_VALUE} if that is not known. Never blocks.
+   * Returns the time, on the monotonic clock, until which no other node can run the effects; {@code Long.MIN_VALUE} if
+   * there is no lease. Never blocks.
    *
-   * @param term on whose behalf this node would act
+   * @param term the term or epoch in which the effects would run
    */
   long untilNanos(long term);
 
@@ -20,12 +24,14 @@ interface Mandate {
     return Permit.Grace.EMPTY;
   }
 
-  /** Whether this process still acts for the runs of a slot on behalf of {@code term}, as it is applied here. */
+  /**
+   * Returns whether this process still owns the slot in epoch {@code term}, according to the locally applied state.
+   */
   default boolean covers(int slot, long term) {
     return true;
   }
 
-  /** After how long an effect counts as long-running. */
+  /** Returns the duration after which an effect counts as long-running. */
   default long longRunningMs() {
     return 0;
   }
@@ -33,18 +39,19 @@ interface Mandate {
   /** Reports the slots with long-running effects, which should survive a pause. */
   default void longRunning(BitSet slots) {}
 
-  /** Whether it is the leader's lease: then effects do not begin again in a term whose leadership was handed over. */
+  /** Returns whether this is the leader lease. If so, no effect starts in a term whose leadership was transferred. */
   default boolean isOfLeader() {
     return true;
   }
 
   /**
-   * Asks once more whether this node may still act. Answered with true if no other node could when the question was asked; with
-   * false, late or never if that cannot be known. The answer must be quick and must not block; it may come from within.
+   * Tries to renew the lease now. The callback receives true if no other node could run the effects when the request
+   * was sent. If that cannot be established, it receives false, or is called late or never. The callback must be fast,
+   * must not block, and may be called before this method returns.
    */
   void ask(long term, Consumer<Boolean> answer);
 
-  /** The right of whoever acts for workflows: the owner's permit, or the leader's lease where there are no owners. */
+  /** Returns a lease that is the owner lease while the cluster has owners, and the leader lease otherwise. */
   static Mandate of(Group group, Ownership ownership) {
     Mandate leader = ofLeader(group);
     return new Mandate() {
@@ -89,7 +96,7 @@ interface Mandate {
     };
   }
 
-  /** The right of the group's leader: its lease, and a quorum that still follows it. */
+  /** Returns the leader lease, which is renewed by confirming leadership with a quorum. */
   static Mandate ofLeader(Group group) {
     return new Mandate() {
       @Override

@@ -30,33 +30,33 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Places of queues for the side effects of this process. An effect asks for one before it runs, and its place is given back when the
- * body has really returned, whoever acts for the workflow by then.
+ * Acquires and releases queue permits for the side effects of this process. An effect requests a permit before it
+ * runs. The permit is released when the body has actually returned, regardless of who owns the workflow by then.
  *
- * <p>Asking and giving back are commands that go through the {@linkplain Ownership#relay relay}: in order, many in one entry of the log,
- * and told if they are lost. What becomes of them is applied. A place that comes for somebody who does not want it any more goes back at
- * once, so none is left over, whatever was lost, repeated or replaced by a snapshot. Under load most effects need no command: see
- * {@link LentPlaces}.
+ * <p>Requests and releases are commands sent through the {@linkplain Ownership#relay relay}, which orders and batches
+ * them and reports losses. Responses arrive as applied events. A permit that is no longer wanted when it is granted is
+ * released at once, so none leaks if commands are lost, repeated or replaced by a snapshot. Under load most effects
+ * need no command: see {@link LentPlaces}.
  *
- * <p>Any thread; runs are woken without the lock.
+ * <p>Thread-safe. Runs are woken without holding the lock.
  */
 public final class Places implements Lingering.Sender {
-  /** How often a process says that it is there before the first of its places is lost. */
+  /** Heartbeats sent per permit timeout. */
   private static final int KEPT_BY = 6;
 
-  /** In which part of that time it has to have been heard for an effect to begin: the place is kept for the others. */
+  /** An effect starts only if the last heartbeat is no older than the permit timeout divided by this number. */
   private static final int HEARD_IN = 3;
 
-  /** How soon a queue is asked again that is not there, full or drains, in milliseconds. */
+  /** The delay before repeating a request to a queue that is missing, full or draining. */
   static final long AGAIN_MS = 1_000;
 
-  /** How long a place is kept for a run that begins anew, and whose code has to come to the effect again. */
+  /** How long a permit is kept for a run that is being rebuilt and has to replay up to the effect. */
   private static final long RETURN_MS = 5_000;
 
-  /** From when on code is late that comes back to the turn of a run that was woken: half the time that a place waits for it. */
+  /** The time after which a woken run is late in claiming its queue position: half the time a permit is reserved. */
   static final long LATE_CLAIM_MS = 5_000;
 
-  /** How soon a command is sent again that was lost. */
+  /** The delay before a lost command is sent again. */
   private static final long LOST_MS = 50;
 
   private static final Logger LOG = QueuedLog.of(Places.class);
@@ -71,24 +71,24 @@ public final class Places implements Lingering.Sender {
 
   private final Lingering lingering;
 
-  /** Places whose bodies have returned. The group hears of them with the next question or outcome, or in a moment. */
+  /** Permits whose bodies have returned. They are released with the next request or outcome, or after lingering. */
   private final Queue<Long> returned = new ConcurrentLinkedQueue<>();
 
-  /** What the entries that are applied just now mean here. The apply thread's own. */
+  /** Events from the entries that are being applied. Apply thread only. */
   private final List<Applied> news = new ArrayList<>();
 
-  // Guarded by the lock; what is volatile is also read without the lock.
+  // Guarded by the lock. Volatile fields are also read without it.
 
-  /** The places that effects have or wait for, by number. */
+  /** Pending and granted requests, by number. */
   private final Map<Long, Asked> asked = new LinkedHashMap<>();
 
-  /** The same by where in its run the effect is, until its body has returned. */
+  /** The same requests by the effect's location in its run, until the body has returned. */
   private final Map<Seat, Asked> seats = new HashMap<>();
 
-  /** Those whose runs are about to begin anew, by number of the run. */
+  /** Requests whose runs are about to be rebuilt, by run number. */
   private final Map<Long, List<Asked>> left = new HashMap<>();
 
-  /** Numbers of those that are given, and may not be used before this process is heard again. */
+  /** The numbers of granted permits that may not be used until another heartbeat has been applied. */
   private final List<Long> unconfirmed = new ArrayList<>();
 
   private final LentPlaces lent;
@@ -97,19 +97,18 @@ public final class Places implements Lingering.Sender {
 
   private long numbers;
 
-  /** After which silence this process loses the first of its places, in milliseconds. */
+  /** How long this process may go without a heartbeat before it loses its first permit. */
   private volatile long silenceMs = QueueLimits.DEFAULT_KEPT.toMillis();
 
-  /** When it was heard last, on the group's clock. */
+  /** The time of the last applied heartbeat, on the group clock. */
   private volatile long heardMs;
 
-  /** Says it next; null if nothing is to be said. */
+  /** The timer for the next heartbeat; null if none is scheduled. */
   private EngineRuntime.@Nullable Cancellable keeping;
 
   private boolean leaving;
   private volatile boolean stopped;
 
-  /** None yet. */
   Places(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader,
       Lingering lingering, int busyEffects) {
     this.lingering = lingering;
@@ -122,17 +121,17 @@ public final class Places implements Lingering.Sender {
     lent = new LentPlaces(runtime, busyEffects, new Borrower());
   }
 
-  /** Where an effect is in its run. */
+  /** The location of an effect in its run. */
   private record Seat(long run, BranchPath branch, long position) {}
 
-  /** Under which question the group knows an effect that waits: see {@link WaitingEffects}. */
+  /** Which replicated request, if any, stands for a waiting effect: see {@link WaitingEffects}. */
   private enum Question {
     NONE,
     INHERITED,
     OWN
   }
 
-  /** A place that is asked for. */
+  /** An effect's request for a permit, and the permit once it is granted. */
   final class Asked {
     private final QueueEntry entry;
     private final int ownerSlot;
@@ -143,18 +142,18 @@ public final class Places implements Lingering.Sender {
     private long number;
     private boolean warned;
 
-    /** Whether the queue has not taken it, and is to be asked again. */
+    /** Whether the queue rejected the request, which will be retried. */
     private boolean refused;
 
     private Question question = Question.NONE;
 
-    /** Whether its run may be put to sleep until the group gives the place: then none is passed to it. */
+    /** Whether the run may be suspended until the group grants the permit. If so, it gets no cached permit. */
     private boolean maySleep;
 
     private volatile boolean begun;
     private volatile boolean given;
 
-    /** Written before {@link #given}: the place may be used once this process was heard at that time or later. */
+    /** The permit is usable after a heartbeat at or after this time. Written before {@link #given}. */
     private volatile long heardFromMs;
 
     private Asked(QueueEntry entry, RunInfo run, String effect, Seat seat, Runnable wake) {
@@ -166,9 +165,9 @@ public final class Places implements Lingering.Sender {
       this.wake = wake;
     }
 
-    /** Whether the effect may run. */
+    /** Returns whether the permit is granted and usable. */
     boolean isGiven() {
-      // In this order: a place that was lost is not given any more when the process is heard again.
+      // Read the heartbeat first: a lost permit is marked as not granted before the next heartbeat is recorded.
       long heard = heardMs;
       return given && heard >= heardFromMs;
     }
@@ -177,12 +176,18 @@ public final class Places implements Lingering.Sender {
       return entry.queue();
     }
 
-    /** Whether the body may begin now: the place will be kept for long enough, also if this process dies or is cut off. */
+    /**
+     * Returns whether the body may start now: the permit will last long enough even if this process crashes or is
+     * partitioned.
+     */
     boolean isCurrent() {
       return isHeard() && isGiven();
     }
 
-    /** Whether it is still to come: then its number is added to {@code numbers}, and the run may sleep until it has. */
+    /**
+     * Prepares the request for the suspension of its run. If it is still pending, adds its number to {@code numbers}
+     * and returns true; the run may then sleep until the permit is granted.
+     */
     boolean isToCome(List<Long> numbers) {
       try (ShortLock _ = lock.hold()) {
         if (isHeldBack()) {
@@ -197,14 +202,13 @@ public final class Places implements Lingering.Sender {
       return !given && question == Question.NONE;
     }
 
-    /** The body begins. */
     void begins() {
       begun = true;
     }
 
-    /** The thread that waits ends, and not the run: if that comes to the effect again here, it finds its place. */
+    /** Detaches the request from a thread that is being discarded. The rebuilt run finds it again on this node. */
     void leave() {
-      // A thread that has ended must not stay in memory because of its place.
+      // The request must not keep the discarded thread in memory.
       wake = () -> {};
       boolean returns = returns();
       try (ShortLock _ = lock.hold()) {
@@ -218,7 +222,7 @@ public final class Places implements Lingering.Sender {
       }
     }
 
-    /** Whether this process still acts for the run, which is open and awake. Reads the store. */
+    /** Returns whether the run is open, awake and still owned by this process. Reads the store. */
     private boolean returns() {
       if (stopped || ownership.epoch(ownerSlot) == Ownership.PASSIVE) {
         return false;
@@ -241,7 +245,7 @@ public final class Places implements Lingering.Sender {
       }
     }
 
-    /** The body was interrupted, and has returned. Whom it has called may still be at it. */
+    /** Delays the release after an interrupt: the remote service may still be processing the call. */
     void giveBackLater(long beganMs) {
       long leftMs = beganMs + reader.placesKeptMs(entry.queue()) - clock.nowMs();
       if (leftMs > 0) {
@@ -251,7 +255,7 @@ public final class Places implements Lingering.Sender {
       }
     }
 
-    /** The body has returned, and whom it has called is done: the next effect of this process has the place, or the group. */
+    /** Passes the permit of a finished body to the next local effect, or caches or releases it. */
     void passOn() {
       Asked next;
       try (ShortLock _ = lock.hold()) {
@@ -283,7 +287,7 @@ public final class Places implements Lingering.Sender {
       next.wake.run();
     }
 
-    /** The effect's outcome, or its next question, is about to leave. */
+    /** Batches the release with the next outcome or permit request. */
     private void giveBackSoon() {
       if (leaving) {
         giveBack();
@@ -295,7 +299,7 @@ public final class Places implements Lingering.Sender {
       lingering.add(Places.this);
     }
 
-    /** It has a place that another effect had before. */
+    /** Takes over a permit that another effect has used. */
     private void has(long passed) {
       number = passed;
       asked.put(passed, this);
@@ -303,7 +307,7 @@ public final class Places implements Lingering.Sender {
       given = true;
     }
 
-    /** The body has returned, or is not to run. Once is enough, and does nothing to a place that was {@linkplain #leave left}. */
+    /** Releases the permit or withdraws the request. Idempotent; ignores a {@linkplain #leave detached} request. */
     void giveBack() {
       try (ShortLock _ = lock.hold()) {
         if (!left.getOrDefault(run.run(), List.of()).contains(this) && asked.remove(number, this)) {
@@ -317,10 +321,11 @@ public final class Places implements Lingering.Sender {
   }
 
   /**
-   * Asks for a place for the effect at a position of a run, or finds the one that an earlier thread of the run has asked for.
+   * Requests a permit for the effect at a position of a run, or resumes the request of an earlier incarnation.
    *
-   * @param claims whether the run may have kept a turn for it while it slept: then it asks the group, and takes no lent place
-   * @param wake is told when the place is there
+   * @param claims whether the run may have kept a queue position while it slept; if so, the request goes to the group
+   *     and takes no cached permit
+   * @param wake called when the permit is granted
    */
   Asked ask(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, boolean claims, Runnable wake) {
     Asked place = new Asked(entry, run, effect, new Seat(run.run(), branch, position), wake);
@@ -353,13 +358,13 @@ public final class Places implements Lingering.Sender {
         }
       }
     }
-    // Without the lock: this wakes the driver, whose thread may take the processor. If the place is given back meanwhile, it is so again
-    // when it comes.
+    // Sent without the lock, because waking the driver may preempt this thread. If the request is withdrawn in the
+    // meantime, the permit is released again when it is granted.
     send(place, question);
     return place;
   }
 
-  /** Whether an effect that waits so is likely to get its place from another one of this process, and at once. */
+  /** Returns whether an effect with this queue entry is likely to get a cached permit without delay. */
   boolean arePassedOn(QueueEntry entry) {
     if (!entry.key().isEmpty()) {
       return false;
@@ -369,7 +374,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Gives back the places whose bodies have returned. Takes no lock. */
+  /** Releases the permits whose bodies have returned. Takes no lock. */
   @Override
   public void sendLingering() {
     if (!returned.isEmpty()) {
@@ -385,7 +390,7 @@ public final class Places implements Lingering.Sender {
     return taken;
   }
 
-  /** The process is about to end, and keeps no place that no effect has. */
+  /** Releases unused permits and stops caching, because the process is shutting down. */
   void leaving() {
     try (ShortLock _ = lock.hold()) {
       leaving = true;
@@ -394,7 +399,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** A run has ended: it does not come back for its places. */
+  /** Releases the detached requests of a run that has ended. */
   void ended(long run) {
     try (ShortLock _ = lock.hold()) {
       if (!left.isEmpty()) {
@@ -403,7 +408,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Other processes act for some runs from now on, which ask for places of their own. */
+  /** Releases the detached requests of runs that have moved to other processes, which request their own permits. */
   void ownershipChanged() {
     List<Asked> all;
     try (ShortLock _ = lock.hold()) {
@@ -424,7 +429,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Nobody has left this place any more. */
+  /** Removes a request from the detached ones. */
   private void forget(Asked place) {
     List<Asked> ofRun = left.get(place.run.run());
     if (ofRun != null && ofRun.remove(place) && ofRun.isEmpty()) {
@@ -440,14 +445,17 @@ public final class Places implements Lingering.Sender {
     send(place, question(place));
   }
 
-  /** Numbers a question, which is to be {@linkplain #send(Asked, long) sent}; {@link LentPlaces#NONE} if it cannot be asked yet. */
+  /**
+   * Registers a request and returns the number to {@linkplain #send(Asked, long) send}, or {@link LentPlaces#NONE} if
+   * the cluster does not support queues yet.
+   */
   private long question(Asked place) {
     place.number = ++numbers;
     place.refused = false;
     place.question = Question.OWN;
     asked.put(place.number, place);
     if (capabilities.format() < Format.THIRD) {
-      refused(place, "a member of the cluster runs a release that knows no queues");
+      refused(place, "a member of the cluster runs a release that does not support queues");
       return LentPlaces.NONE;
     }
     lent.asked(place.entry, place.number);
@@ -455,7 +463,7 @@ public final class Places implements Lingering.Sender {
     return place.number;
   }
 
-  /** Asks again later. */
+  /** Marks a request as rejected and schedules a retry. */
   private void refused(Asked place, String why) {
     place.refused = true;
     if (!place.warned) {
@@ -474,7 +482,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Asks once more for what the group does not know of. The first question may still be under way. */
+  /** Replaces a request that the group may not know with a new one. The old request may still be in flight. */
   private void askAgain(Asked place) {
     if (!stopped && asked.remove(place.number, place)) {
       if (!place.isHeldBack()) {
@@ -523,7 +531,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Proposes a command; {@code lost} is run a moment after that has turned out to be in vain. */
+  /** Proposes a command. If the proposal is refused, {@code lost} runs after a short delay. */
   private void send(Command command, Runnable lost) {
     if (stopped) {
       return;
@@ -543,7 +551,7 @@ public final class Places implements Lingering.Sender {
             });
   }
 
-  // ------------------------------------------------------------------------------------------ now and then
+  // --------------------------------------------------------------------------------------- periodic tasks
 
   private void keepLater() {
     if (keeping == null) {
@@ -556,7 +564,7 @@ public final class Places implements Lingering.Sender {
       keeping = null;
       lent.tidy();
       if (!asked.isEmpty() && !stopped) {
-        // If it is lost, the next one will do.
+        // A lost heartbeat needs no retry: the next one follows.
         send(new Command.KeepPlaces(clock.nowMs(), self), () -> {});
         keepLater();
       }
@@ -618,26 +626,26 @@ public final class Places implements Lingering.Sender {
 
   // ---------------------------------------------------------------------------------------- the apply thread
 
-  /** Notes what the group says of a process. */
+  /** Buffers an event if it is addressed to this process. */
   void hear(Holder holder, Applied event) {
     if (holder.equals(self)) {
       hear(event);
     }
   }
 
-  /** Notes what the group says to all. */
+  /** Buffers an event for {@link #heed}. */
   void hear(Applied event) {
     news.add(event);
     if (event instanceof Applied.LendingChanged changed && changed.lending() == Lending.NOT) {
-      // A run that the next entry wakes must not find a place that is still lent.
+      // A run that the next entry wakes must not find a permit that is still cached.
       heed();
     }
   }
 
   /**
-   * A run sleeps, and has taken its turns with it. At once: the next entry may wake it.
+   * Drops the requests whose queue positions a sleeping run has kept. Not buffered: the next entry may wake the run.
    *
-   * @param goesOn whether its replica is still there, and its effects have to claim them
+   * @param goesOn whether the run's replica is still loaded, so that its effects have to claim the positions
    */
   void kept(Applied.TurnsKept kept, boolean goesOn) {
     if (!kept.holder().equals(self)) {
@@ -658,8 +666,8 @@ public final class Places implements Lingering.Sender {
   }
 
   /**
-   * Acts on what was heard, in order. Runs are woken when all is done: one that took the processor of this thread meanwhile would find the
-   * lock held.
+   * Processes the buffered events in order. Runs are woken last, because a run that preempted this thread earlier
+   * would block on the lock.
    */
   void heed() {
     if (news.isEmpty()) {
@@ -672,9 +680,9 @@ public final class Places implements Lingering.Sender {
           case Applied.PlaceGiven answer -> answered(answer, woken);
           case Applied.HolderSeen seen -> seen(seen, woken);
           case Applied.PlacesLost lost -> lost(lost, woken);
-          // Others wait for places that may have been lent, or do not any more.
+          // Contention for the queue's permits has changed.
           case Applied.LendingChanged changed -> lent.changed(changed.queue(), changed.lending());
-          default -> throw new IllegalStateException(event + " says nothing of places");
+          default -> throw new IllegalStateException(event + " is not a permit event");
         }
       }
     }
@@ -688,7 +696,7 @@ public final class Places implements Lingering.Sender {
       giveBack(answer.number());
     }
     if (place != null && !answer.given() && !place.given) {
-      refused(place, "it is not there, is full, or takes no more");
+      refused(place, "the queue does not exist, is full or is draining");
     }
     if (place == null || !answer.given()) {
       return;
@@ -719,7 +727,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Says at once that this process is there, for as long as places wait for that. */
+  /** Sends a heartbeat immediately if granted permits are waiting for one. */
   private void confirm() {
     try (ShortLock _ = lock.hold()) {
       if (!unconfirmed.isEmpty()) {
@@ -728,7 +736,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** The group has heard this process. */
+  /** Handles an applied heartbeat of this process. */
   private void seen(Applied.HolderSeen seen, List<Asked> woken) {
     if (seen.keptMs() == Long.MAX_VALUE) {
       return;
@@ -748,7 +756,7 @@ public final class Places implements Lingering.Sender {
     }
   }
 
-  /** Some places may not wait any more for this process to be heard. */
+  /** Collects the unconfirmed permits that have become usable. */
   private void confirmed(List<Asked> woken) {
     unconfirmed.removeIf(
         number -> {
@@ -757,7 +765,7 @@ public final class Places implements Lingering.Sender {
         });
   }
 
-  /** The group has taken turns and places of this process: their effects have to ask again. What runs goes on. */
+  /** Handles revoked permits and queue positions. Waiting effects request again; running effects continue. */
   private void lost(Applied.PlacesLost lost, List<Asked> woken) {
     lent.endAll();
     for (long number : lost.numbers().isEmpty() ? List.copyOf(asked.keySet()) : lost.numbers()) {
@@ -771,8 +779,9 @@ public final class Places implements Lingering.Sender {
   }
 
   /**
-   * The state was replaced, without a word of what became of what was asked for; or the process begins. In a cluster that was restored
-   * from a backup another one may have had its number, whose places nobody else gives back.
+   * Reconciles the requests with the replicated state at startup, or after the state was replaced without events. In a
+   * cluster restored from a backup, an earlier process may have had the same ID; no other process releases its
+   * permits.
    */
   void restored() {
     Map<Long, Applied.PlaceGiven> known = reader.placesAskedBy(self);
@@ -780,10 +789,11 @@ public final class Places implements Lingering.Sender {
       lent.endAll();
       known.keySet().forEach(number -> numbers = Math.max(numbers, number));
       known.keySet().stream().filter(number -> !asked.containsKey(number)).toList().forEach(this::giveBack);
-      // One that was given may have been lost since. One that is under way may come as well: nobody will want it.
+      // A granted permit may have been lost since. A request in flight may still be granted, and is then released.
       asked.values().stream().filter(place -> !place.begun && !agrees(place, known.get(place.number))).toList().forEach(this::askAgain);
     }
-    // In between: being heard would let an effect begin in a place that is lost, and a new place may be lost sooner than those before.
+    // The order matters. Earlier, the heartbeat would let an effect start with a lost permit. Later, a new permit
+    // could be used although it has a shorter timeout than the previous ones.
     reader.placeHolders().forEach(seen -> hear(seen.holder(), seen));
     heed();
     List<Asked> given = new ArrayList<>();
@@ -799,12 +809,12 @@ public final class Places implements Lingering.Sender {
     given.forEach(place -> place.wake.run());
   }
 
-  /** Whether the state has a place as this process has it, or has given it since. */
+  /** Returns whether the replicated state matches the request, or has granted it since. */
   private static boolean agrees(Asked place, Applied.@Nullable PlaceGiven known) {
     return known != null && (!place.given || known.given());
   }
 
-  /** Nothing is sent any more. */
+  /** Stops sending commands. */
   void stop() {
     try (ShortLock _ = lock.hold()) {
       stopped = true;

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * What an effect in flight reports. It is replicated beside the journal, not in it: no workflow sees it, only a later
- * attempt of the same effect.
+ * Replicates the progress reports of a running side effect and enforces its heartbeat timeout. Reports are stored
+ * outside the journal: workflow code never sees them, only later attempts of the same effect do.
  */
 final class ReportedProgress implements EffectProgress, CommitGuard {
-  /** How long reports gather before the latest of them is sent, in milliseconds. */
+  /** How long reports are coalesced before the latest one is sent. */
   static final long GATHER_MS = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -39,26 +39,29 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
   private boolean over;
   private long reportedNanos;
 
-  /** Whether a report could not be kept, which is said once. */
+  /** Whether a report could not be encoded. The warning is logged only once. */
   private boolean lost;
 
   /** Whether a report has yet to be proposed. Written under the lock. */
   private volatile boolean sending;
 
-  /** Read without the lock, by those who hold the run's: whoever has this one may wait for that. */
+  /**
+   * Whether the heartbeat timeout has expired. Read without the lock, because readers hold the run's lock, for which
+   * the holder of this lock may be waiting.
+   */
   private volatile boolean silent;
 
   /**
-   * Whether the workflow has stopped waiting for the effect. Not guarded: the caller holds locks that this one's holder may
-   * want.
+   * Whether the workflow has abandoned the effect. Written without the lock, because the writer holds locks for which
+   * the holder of this lock may be waiting.
    */
   private volatile boolean left;
 
   /**
-   * Of an effect that has reported nothing yet.
+   * Creates the progress of an attempt that has not reported yet.
    *
-   * @param term in which it runs
-   * @param first position of the effect's first attempt: it names the effect
+   * @param term the term or epoch in which the attempt runs
+   * @param first the position of the effect's first attempt, which identifies the effect
    */
   ReportedProgress(RunContext context, Branch branch, long term, long first) {
     this.context = context;
@@ -79,10 +82,10 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
     try (ShortLock _ = lock.hold()) {
       reportedNanos = runtime().nanoTime();
       if (!(encoded instanceof Result.Value value)) {
-        // An exception would end the effect in the middle of its work, and another attempt would do that work again.
+        // Throwing would abort the effect in the middle of its work, and a retry would repeat that work.
         if (!lost) {
           lost = true;
-          LOG.warn("{}; a later attempt finds the report before it", context.services().discreet((Result.Failure) encoded).message());
+          LOG.warn("{}; the report is dropped, and a retry will see the previous one", context.services().discreet((Result.Failure) encoded).message());
         }
         return;
       }
@@ -106,13 +109,13 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
     if (!sending) {
       return;
     }
-    // Before it is asked whether the effect was left: after that it may be another attempt's. And before the lock is taken, for which
-    // timers wait: this waits for the run's.
+    // Read before the check for abandonment, after which the position may be another attempt's. Also read before
+    // taking the lock: timers wait for that lock, and this call waits for the run's.
     long position = branch.journal().next();
     try (ShortLock _ = lock.hold()) {
       byte[] json = latest;
       if (sending && json != null && !left) {
-        // If it is lost, another attempt begins where an earlier report was.
+        // If the command is lost, a retry resumes from an earlier report.
         context.services().propose(new Command.Progress(
                         context.services().clock().nowMs(),
                         context.info().run(),
@@ -147,7 +150,7 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
       try {
         json = context.services().reader().progress(context.info(), branch.path(), first);
       } catch (StorageException failed) {
-        // A thread that the body has started is not known as the branch's.
+        // A thread started by the body is not recognized as the branch's, so the failure is reported explicitly.
         throw branch.cannotRead(failed);
       }
     }
@@ -159,7 +162,7 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
       opened = context.services().config().envelopes().open("the progress of an effect", json);
     } catch (PayloadException withoutKey) {
       // As if the report had been lost.
-      LOG.warn("{}; the effect begins anew", withoutKey.getMessage());
+      LOG.warn("{}; the effect restarts without its saved progress", withoutKey.getMessage());
       return Optional.empty();
     }
     return Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, opened));
@@ -175,7 +178,7 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
     branch.effects().endCommit(this, committed);
   }
 
-  /** Calls {@code late} if nothing is reported for {@code silenceMs}. */
+  /** Calls {@code late} if no progress is reported for {@code silenceMs}. */
   void watch(long silenceMs, Runnable late) {
     try (ShortLock _ = lock.hold()) {
       if (silenceMs == EffectCall.NO_LIMIT || over) {
@@ -191,17 +194,17 @@ final class ReportedProgress implements EffectProgress, CommitGuard {
     }
   }
 
-  /** Whether the effect was interrupted since it reported nothing. */
+  /** Returns whether the effect was interrupted because its heartbeat timeout expired. */
   boolean silent() {
     return silent;
   }
 
-  /** The workflow has stopped waiting for the effect: what it reports from now on is ignored. */
+  /** Ignores all further reports, because the workflow has stopped waiting for the effect. */
   void leave() {
     left = true;
   }
 
-  /** The effect is over. What it has reported goes before its outcome. */
+  /** Sends the pending report of a finished effect, so that it precedes the outcome. */
   void end() {
     try (ShortLock _ = lock.hold()) {
       over = true;

@@ -40,7 +40,10 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** The durable operations, for one incarnation of a run: each acts for the branch on whose thread it is called. */
+/**
+ * Implements the durable operations for one incarnation of a run. Each operation applies to the branch of the calling
+ * thread.
+ */
 final class RunContext implements RunOfFormat {
   private static final int MAX_NAME_CHARS = 128;
 
@@ -53,7 +56,7 @@ final class RunContext implements RunOfFormat {
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
 
-  /** Null until the code has to do with children. Guarded by the run's lock. */
+  /** Created on first use. Guarded by the run's lock. */
   private @Nullable Children children;
 
   RunContext(Incarnation incarnation, RunHost host, RunServices services) {
@@ -101,7 +104,7 @@ final class RunContext implements RunOfFormat {
     return variable(name, type.type(), type.rawClass(), initial, true);
   }
 
-  /** The variable of this name; one that was declared before learns more of its type if {@code refines}. */
+  /** Returns the named variable, declaring it if needed. If {@code refines}, narrows an existing variable's type. */
   private <T extends @Nullable Object> ReplicatedVar<T> variable(
       String name, Type type, Class<?> raw, T initial, boolean refines) {
     Branch branch = branch();
@@ -149,18 +152,18 @@ final class RunContext implements RunOfFormat {
     waits.await(Operation.Purpose.TIMER, () -> false, setTimer(Math.max(0, saturatedMs(duration))));
   }
 
-  /** In milliseconds, rounded up, or as many as a long can say. */
+  /** Converts a duration to milliseconds, rounding up and saturating at {@code Long.MAX_VALUE}. */
   static long saturatedMs(Duration duration) {
     try {
       long ms = duration.toMillis();
-      // Never early: a part of a millisecond counts as a whole one.
+      // Rounded up so that a timer never fires early.
       return duration.equals(Duration.ofMillis(ms)) || ms < 0 ? ms : ms + 1;
     } catch (ArithmeticException tooLong) {
       return duration.isNegative() ? 0 : Long.MAX_VALUE;
     }
   }
 
-  /** Sets a timer; returns when it is over, on the group's clock. */
+  /** Records a timer and returns its deadline on the group clock. */
   long setTimer(long durationMs) {
     Outcome outcome =
         branch().perform(
@@ -341,7 +344,7 @@ final class RunContext implements RunOfFormat {
         .create(seed.getMostSignificantBits() ^ seed.getLeastSignificantBits());
   }
 
-  /** A UUID of version 4, variant 2 (RFC 9562, section 5.4). */
+  /** Generates a UUID of version 4, variant 2 (RFC 9562, section 5.4). */
   private UUID drawUuid() {
     long most = services.runtime().randomLong();
     long least = services.runtime().randomLong();
@@ -369,7 +372,7 @@ final class RunContext implements RunOfFormat {
                 T value = computation.get();
                 result = payload("what computation " + name + " returned", type, value);
               } catch (Throwable thrown) {
-                // Errors too: what only the active replica has thrown would otherwise be a divergence on all others.
+                // Record errors too: otherwise only the active replica would throw, and all others would diverge.
                 result = failure("computation " + name, thrown);
               }
               return new Outcome.Computed(name, result);
@@ -419,7 +422,7 @@ final class RunContext implements RunOfFormat {
     branch.journal().outputCommit();
   }
 
-  // -------------------------------------------------------------------------------------- for its parts
+  // --------------------------------------------------------------------------------------------- internal
 
   private ForkJoin forks() {
     return new ForkJoin(this, incarnation, incarnation.host());
@@ -434,12 +437,11 @@ final class RunContext implements RunOfFormat {
     }
   }
 
-  /** Its signals and updates. */
   SignalReception signals() {
     return signals;
   }
 
-  /** What its side effects have counted. */
+  /** Returns the counters that the run's side effects update. */
   RunCounts counts() {
     return counts;
   }
@@ -448,17 +450,17 @@ final class RunContext implements RunOfFormat {
     return waits;
   }
 
-  /** How this run writes values. */
+  /** Returns the payload codec for this run's format. */
   Payloads payloads() {
     return payloads;
   }
 
-  /** A value's JSON, or a failure that says that it is too large or cannot be written. */
+  /** Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized. */
   Result payload(String what, Type type, @Nullable Object value) {
     try {
       return fitting(what, payloads.encode(what + " in " + info.workflowId(), type, value));
     } catch (Throwable failed) {
-      // Errors of the value's own code too: only the active replica sees them, so they have to be recorded.
+      // Includes errors from the value's own code: only the active replica sees them, so they must be recorded.
       return failure(failed);
     }
   }
@@ -468,8 +470,8 @@ final class RunContext implements RunOfFormat {
     return info.format();
   }
 
-  /** What a recorded result stands for, on every replica alike: returns the value, or throws what the failure stands for. */
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // the JSON was written by this very type, and is null if T may be
+  /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
+  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // written as T; null only if T may be
   <T extends @Nullable Object> T value(String what, Type type, Result result) {
     return switch (result) {
       case Result.Value v -> {
@@ -483,7 +485,7 @@ final class RunContext implements RunOfFormat {
     };
   }
 
-  /** The exception that a failure stands for: the engine's own by their type, all others wrapped. */
+  /** Converts a recorded failure to an exception. Limit and payload exceptions keep their type; others are wrapped. */
   static RuntimeException exception(String what, Result.Failure failure) {
     if (failure.type().equals(LimitExceededException.class.getName())) {
       return failure.explain(new LimitExceededException(failure.message()));
@@ -494,19 +496,19 @@ final class RunContext implements RunOfFormat {
     return failure.explain(new SideEffectFailedException(what, failure.type(), failure.message()));
   }
 
-  /** What the run's journal keeps of an exception. */
+  /** Converts an exception to the form that this run's journal stores. */
   Result.Failure failure(Throwable thrown) {
     return Result.Failure.of(thrown).keptIn(info.format());
   }
 
-  /** The same of one that is seen on this node alone: so it is the one to log it. */
+  /** Logs an exception that only this node sees, and converts it to the form that the journal stores. */
   Result.Failure failure(String what, Throwable thrown) {
     Result.Failure failure = Result.Failure.of(thrown);
     services.failed(what + " of " + info.workflowId(), failure);
     return failure.keptIn(info.format());
   }
 
-  /** The JSON as a value, or a failure that says that it is too large. */
+  /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
   Result fitting(String what, byte[] json) {
     int max = services.config().limits().maxPayloadBytes();
     return json.length <= max
@@ -517,17 +519,17 @@ final class RunContext implements RunOfFormat {
                     + " that a payload may have"));
   }
 
-  /** A value from the state as JSON. */
+  /** Returns the JSON of a stored value, decrypting it if necessary. */
   byte[] opened(String what, byte[] stored) {
     return Envelopes.isSealed(stored) ? branch().withKeys(() -> services.config().envelopes().open(what, stored)) : stored;
   }
 
-  /** Whether the run has learned that it is to end. */
+  /** Returns whether a cancellation has been delivered to the current branch. */
   boolean wasCancelled() {
     return branch().scope().wasCancelled();
   }
 
-  /** The branch on whose thread this is called. */
+  /** Returns the branch of the calling thread. */
   Branch branch() {
     Branch branch = Branch.current();
     if (branch == null || branch.incarnation() != incarnation) {
@@ -556,7 +558,7 @@ final class RunContext implements RunOfFormat {
     }
   }
 
-  /** Hardly any name has, and each step has its name checked. */
+  /** Fast path: every operation's name is checked, and almost none contains surrogates. */
   private static boolean hasSurrogates(String name) {
     for (int i = 0; i < name.length(); i++) {
       if (Character.isSurrogate(name.charAt(i))) {

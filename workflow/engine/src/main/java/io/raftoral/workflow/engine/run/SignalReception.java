@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Signals and updates, as workflow code sees them.
+ * Delivers signals and updates to workflow code.
  *
- * <p>They wait in the run's inbox, in the order in which they came. A branch takes one where it waits or looks for one:
- * that is an outcome of a position, so every replica takes the same one at the same place. Handlers run there as well,
- * on the branch's own thread, whatever it waits for, and their assignments follow in the journal.
+ * <p>Messages wait in the run's inbox in arrival order. A branch takes one when it waits or polls, and records that as
+ * an outcome, so every replica takes the same message at the same position. Handlers run at these points too, on the
+ * branch's own thread, whatever the branch is waiting for. Their assignments follow in the journal.
  */
 final class SignalReception {
   private static final Logger LOG = QueuedLog.of(SignalReception.class);
@@ -33,7 +33,7 @@ final class SignalReception {
 
   // -------------------------------------------------------------------------------------------- handlers
 
-  @SuppressWarnings("unchecked") // the class says what the handler takes
+  @SuppressWarnings("unchecked") // the argument is decoded as this type
   <T extends @Nullable Object> void onSignal(String signal, Type type, Consumer<T> handler) {
     add(
         signal,
@@ -49,7 +49,7 @@ final class SignalReception {
     seen().signal(signal, type);
   }
 
-  @SuppressWarnings({"unchecked", "NullAway"}) // likewise; null only if A may be
+  @SuppressWarnings({"unchecked", "NullAway"}) // the types match the handler; null only if A may be
   <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
       String update,
       Type argument,
@@ -77,7 +77,7 @@ final class SignalReception {
     scope.handler(name, handler);
   }
 
-  /** Calls the handler of what was received, on this branch's thread. */
+  /** Calls the handler of a received signal or update, on the current branch's thread. */
   void handle(Outcome.Received received) {
     InboxEntry entry = received.entry();
     if (!received.unreadable().isEmpty()) {
@@ -86,7 +86,7 @@ final class SignalReception {
     BranchScope scope = context.branch().scope();
     BranchScope.Handler handler = scope.handler(entry.name());
     if (handler == null) {
-      throw new IllegalStateException("nobody handles " + entry.name());
+      throw new IllegalStateException("no handler is registered for " + entry.name());
     }
     Result result;
     scope.handling = entry.name();
@@ -98,14 +98,14 @@ final class SignalReception {
       Object made = handler.code().apply(argument);
       result = context.payload("the answer to update " + entry.name(), handler.result(), made);
       if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
-        // Not to be taken for a refusal: what the handler has changed stays.
+        // Must not be mistaken for a rejection: the handler's changes remain.
         String message = lost.message() + "; the update was carried out";
         result = new Result.Failure(lost.type(), message, lost.supertypes(), lost.origin());
       }
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (PayloadException malformed) {
-      // What a client has sent must not fail the run. In the first format, neither does a value that the handler makes.
+      // Client input must not fail the run. In the first format, neither does a value that the handler produces.
       if (!entry.update() && context.info().format() != Format.FIRST) {
         throw malformed;
       }
@@ -132,11 +132,11 @@ final class SignalReception {
   }
 
   /**
-   * The outcome of taking a signal or update from the inbox. What a client has sent must not fail the run, so a signal that
-   * cannot be read is taken and ignored: the active node records that, for all replicas alike and for people who look for
-   * it.
+   * Returns the outcome of taking a signal or update from the inbox. Client input must not fail the run, so a signal
+   * that cannot be decoded is consumed and ignored. The active replica records the error, so that all replicas agree
+   * and operators can find it.
    *
-   * @param type as which it will be read
+   * @param type the type to which the value will be decoded
    */
   Outcome.Received taken(InboxEntry entry, Type type) {
     if (!entry.update()) {
@@ -152,14 +152,14 @@ final class SignalReception {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
       } catch (Throwable failed) {
-        // Of the value's own code: it fails the run where the value is used, on every replica alike.
+        // Thrown by the value's own code. It fails the run on every replica when the value is delivered.
         return new Outcome.Received(entry);
       }
     }
     return new Outcome.Received(entry);
   }
 
-  /** As what a signal or update is read that has a handler. */
+  /** Returns the argument type of the entry's handler, or {@code Object} if it has none. */
   Type handledAs(InboxEntry entry) {
     BranchScope.Handler handler = context.branch().scope().handler(entry.name());
     return handler == null ? Object.class : handler.argument();
@@ -180,31 +180,31 @@ final class SignalReception {
     return context.payloads().decode(what, type, json);
   }
 
-  /** Whether something may be handled while this branch waits. */
+  /** Returns whether handlers may run while the current branch waits. */
   boolean handles() {
     BranchScope scope = context.branch().scope();
     return scope.handling == null && !scope.handled().isEmpty();
   }
 
-  /** The next of these that is to be handled, claimed for this branch; null if none waits. */
+  /** Claims the oldest message with one of these names. Returns null if there is none or another branch was faster. */
   @Nullable InboxEntry claim(Set<String> signals) {
     InboxEntry entry = first(each -> signals.contains(each.name()));
     return entry != null && context.branch().incarnation().tryClaim(entry.sequence()) ? entry : null;
   }
 
-  /** The first that no branch has taken; null if there is none. */
+  /** Returns the oldest matching message that no branch has claimed, or null. */
   @Nullable InboxEntry first(Predicate<InboxEntry> wanted) {
     Incarnation incarnation = context.branch().incarnation();
     return incarnation.host().signal(entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
   }
 
-  /** The same, also among those of which the run is about to be told. */
+  /** Like {@link #first}, but includes stored messages of which the run has not been notified yet. */
   @Nullable InboxEntry firstStored(Predicate<InboxEntry> wanted) {
     Incarnation incarnation = context.branch().incarnation();
     return incarnation.host().storedSignal(entry -> wanted.test(entry) && incarnation.isUnclaimed(entry.sequence()));
   }
 
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // null only if T may be, the type's
+  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // read as T; null only if T may be
   <T extends @Nullable Object> T receive(String signal, Type type) {
     return (T) received(signal, type, BranchWaits.NO_TIMER).map(Value::value).orElse(null);
   }
@@ -215,7 +215,7 @@ final class SignalReception {
     return came.isEmpty() ? Optional.empty() : Optional.ofNullable((T) came.get().value());
   }
 
-  /** Something that may be null. */
+  /** Wraps a signal value, which may be null. */
   private record Value(@Nullable Object value) {}
 
   private Optional<Value> received(String signal, Type type, long deadlineMs) {
@@ -233,7 +233,7 @@ final class SignalReception {
     }
   }
 
-  /** What was received; nothing if the run cannot read it, and goes on as if it had not come. */
+  /** Decodes a received signal. Returns empty if it is unreadable; the run then continues as if it had not arrived. */
   private Optional<Value> read(Outcome.Received received, Type type) {
     if (!received.unreadable().isEmpty()) {
       return Optional.empty();
@@ -241,12 +241,12 @@ final class SignalReception {
     try {
       return Optional.of(new Value(deliver(received.entry(), type)));
     } catch (PayloadException malformed) {
-      // Recorded when it was taken from the inbox.
+      // Already reported when the signal was taken from the inbox.
       return Optional.empty();
     }
   }
 
-  @SuppressWarnings("unchecked") // likewise
+  @SuppressWarnings("unchecked") // the value was read as this type
   <T> Optional<T> poll(String signal, Type type) {
     checkReceivable(signal);
     seen().signal(signal, type);

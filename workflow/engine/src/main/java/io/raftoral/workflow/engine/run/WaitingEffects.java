@@ -6,46 +6,48 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The side effects of a process that wait for {@linkplain LentPlaces lent places} of one queue with one priority, in the order in which
- * they came.
+ * The side effects of this process that wait for {@linkplain LentPlaces cached permits} of one queue and priority, in
+ * arrival order.
  *
- * <p>While the queue is full, most get their place from the effect before them, and asking the group would be in vain. So only the first
- * ones ask, one for every {@value #PARTY} that wait, and a place that comes serves as many. The others are <i>held back</i>. When one that
- * has asked is passed a place, the first that is held back <i>inherits</i> its question. So each process keeps as large a part of the
- * group's line as it has of those that wait.
+ * <p>While the queue is full, most effects get their permit from the preceding effect, so a request to the group would
+ * be wasted. Only the first effects send one, one request per {@value #PARTY} waiting effects, and each granted permit
+ * serves a batch of that size. The other effects <i>defer</i> their requests. When an effect with a pending request is
+ * passed a permit, the first deferred effect <i>inherits</i> the request. Each process's share of the replicated queue
+ * thus matches its share of the waiting effects.
  *
- * <p>Whoever has waited for {@link #HELD_NANOS} asks, or says that the question is its own now: then the group shows it.
+ * <p>An effect that has waited for {@link #HELD_NANOS} sends its request, or reports that it has inherited one, so
+ * that it becomes visible in the replicated queue.
  *
- * <p>Effects are known by the numbers that {@link Places} gives them, and guarded by its lock.
+ * <p>Effects are identified by the numbers that {@link Places} assigns. All state is guarded by its lock.
  */
 final class WaitingEffects {
-  /** For how many effects one asks. */
+  /** The number of effects that share one request. */
   static final int PARTY = 16;
 
   static final long HELD_NANOS = 250_000_000;
 
-  /** What is left to {@link Places}. */
+  /** The operations that {@link Places} performs on waiting effects. */
   interface Effects {
-    /** Whether the effect with this number still waits. */
+    /** Returns whether the effect with this number is still waiting. */
     boolean waits(long number);
 
-    /** Has an effect that was held back ask the group, under a new number. */
+    /** Sends the request of a deferred effect, under a new number. */
     void ask(long number);
 
-    /** Tells the group who has inherited a question. */
+    /** Reports to the group which effect has inherited a request. */
     void name(long question);
 
-    /** An effect that was held back has the number of a question from now on. */
+    /** Gives a deferred effect the number of a pending request. */
     void inherit(long heir, long question);
   }
 
   private final Effects effects;
 
-  // The oldest first. Some wait no more.
+  // Oldest first. Both may contain effects that are no longer waiting.
   private final ArrayDeque<Long> asked = new ArrayDeque<>();
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
-  /** Since when the heirs of questions wait. */
+  /** For each inherited request, when its current effect began to wait. */
   private final Map<Long, Long> inherited = new LinkedHashMap<>();
 
   private record Held(long number, long sinceNanos) {}
@@ -54,19 +56,19 @@ final class WaitingEffects {
     this.effects = effects;
   }
 
-  /** An effect has asked the group. */
+  /** Records that an effect has sent a request. */
   void asked(long number) {
     dropFirstThatAreGone();
     asked.add(number);
   }
 
-  /** An effect has come to a queue that is full. It asks, or one before it does, if too few have. */
+  /** Defers the request of an effect whose queue is full. Sends the oldest deferred request if too few are pending. */
   void holdBack(long number, long nowNanos) {
     held.add(new Held(number, nowNanos));
     askIfTooFew();
   }
 
-  /** The first that is held back asks, if the others' questions are not enough for all. */
+  /** Sends the oldest deferred request if the pending requests do not cover all waiting effects. */
   void askIfTooFew() {
     dropFirstThatAreGone();
     if (held.size() > asked.size() * (PARTY - 1)) {
@@ -75,8 +77,10 @@ final class WaitingEffects {
   }
 
   /**
-   * Nobody waits in the group, which may have room for one or for all. Two more ask, so that twice as many do with each commit until it
-   * is full. Returns whether any is still held back.
+   * Sends two deferred requests, for a queue that has no waiters and an unknown free capacity. The number of requests
+   * thus doubles with each commit until the queue is full.
+   *
+   * @return whether any request is still deferred
    */
   boolean askMore() {
     for (int more = 0; more < 2; more++) {
@@ -88,13 +92,17 @@ final class WaitingEffects {
     return !held.isEmpty();
   }
 
-  /** Who is next to have a place that is passed on, or {@link LentPlaces#NONE}. */
+  /** Returns the number of the effect that is next to receive a cached permit, or {@link LentPlaces#NONE}. */
   long first() {
     dropFirstThatAreGone();
     return !asked.isEmpty() ? asked.getFirst() : !held.isEmpty() ? held.getFirst().number() : LentPlaces.NONE;
   }
 
-  /** The first one has a place, and no use for its question. Returns whether another one has. */
+  /**
+   * Offers the request of the first effect, which has received a cached permit, to the oldest deferred effect.
+   *
+   * @return false if no effect needs the request
+   */
   boolean bequeaths(long question) {
     dropFirstThatAreGone();
     inherited.remove(question);
@@ -108,7 +116,7 @@ final class WaitingEffects {
     return true;
   }
 
-  /** Tells the group of those that have waited for long. */
+  /** Makes the effects that have waited for {@link #HELD_NANOS} visible to the group. */
   void showOverdue(long nowNanos) {
     for (long question : List.copyOf(inherited.keySet())) {
       if (!effects.waits(question)) {
@@ -123,17 +131,17 @@ final class WaitingEffects {
     }
   }
 
-  /** Whether about as many are held back as one asks for, or more. */
+  /** Returns whether at least a full batch is deferred, counting effects that may have stopped waiting. */
   boolean holdsAParty() {
     return held.size() >= PARTY;
   }
 
-  /** Whether there may be one that the group does not show. */
+  /** Returns whether any waiting effect may be missing from the replicated queue. */
   boolean hidesAny() {
     return !held.isEmpty() || !inherited.isEmpty();
   }
 
-  /** All that are held back ask: places do not serve parties any more. */
+  /** Sends all deferred requests, because permits no longer serve batches. */
   void askAll() {
     while (!held.isEmpty()) {
       ask(held.removeFirst().number());
@@ -155,7 +163,7 @@ final class WaitingEffects {
     }
   }
 
-  /** Lets go of all that wait no more. Returns whether none is left. */
+  /** Removes the requests of effects that no longer wait. Returns whether nothing remains. */
   boolean tidy() {
     asked.removeIf(number -> !effects.waits(number));
     return asked.isEmpty() && !hidesAny();
