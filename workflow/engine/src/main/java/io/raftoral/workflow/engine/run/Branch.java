@@ -16,21 +16,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch of an incarnation, and its thread: carries out what the workflow's code asks for. Whether an outcome is taken from
- * the journal or produced here is up to its {@link BranchJournal}; what the code has made and been told is in its {@link
- * BranchScope}.
+ * One branch of an incarnation, with the thread that executes its operations. Its {@link BranchJournal} decides
+ * whether an outcome is read from the journal or produced here. Its {@link BranchScope} holds the variables, handlers
+ * and cancellation state.
  *
- * <p>All waits of the thread are one: a condition is looked at under the run's lock, and again whenever the thread is woken. Code
- * that changes what a condition may depend on marks the thread as woken under the same lock, so that nothing is missed.
+ * <p>The thread always waits in the same way: it evaluates a condition under the run's lock, and again whenever it is
+ * woken. Code that changes anything a condition depends on marks the thread as woken under the same lock, so no wakeup
+ * is lost.
  */
 final class Branch implements Lingering.Sender {
-  /** Says that the thread does not wait for something to come. */
+  /** The idle deadline of a thread that is not waiting for an external event. */
   static final long NOT_IDLE = -1;
 
-  /** A discarded thread that starts this many operations is catching the errors that should unwind it. More than a journal holds by default. */
+  /**
+   * A discarded thread that starts this many operations is catching the errors that should unwind it. The value
+   * exceeds the default journal limit.
+   */
   private static final int MAX_OPERATIONS_AFTER_DISCARD = 100_000;
 
-  /** The branch whose thread is running. */
+  /** The branch of the current thread. */
   private static final ScopedValue<Branch> CURRENT = ScopedValue.newInstance();
 
   private final Incarnation incarnation;
@@ -43,18 +47,18 @@ final class Branch implements Lingering.Sender {
   private final EffectSlot effects;
   private final CrashGuard.Tracker tracker;
 
-  // Written by the thread, read by any.
+  // Written by the branch's thread, read by any thread.
 
-  /** When it last came out of the engine, on the monotonic clock. */
+  /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
   private volatile long movedNanos;
 
-  /** Whether it ever has waited for something to come, or asked for a side effect. */
+  /** Whether the thread has ever waited for an external event or called a side effect. */
   private volatile boolean waited;
 
-  /** What it has asked for that may take its time, null while it does something else. */
+  /** The long-running operation in progress, or null. */
   private volatile @Nullable Operation asked;
 
-  /** Confined to the thread. */
+  /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
 
   // Guarded by the run's lock.
@@ -62,13 +66,13 @@ final class Branch implements Lingering.Sender {
   private EngineRuntime.@Nullable EngineThread thread;
   private boolean parked;
 
-  /** Whether it is to be woken soon. */
+  /** Whether a deferred wakeup is pending in {@link Laggards}. */
   private boolean lags;
 
-  /** For which time it waits, on the group's clock; {@link #NOT_IDLE} if it waits for what this node does. */
+  /** The deadline of the current wait, on the group's clock; {@link #NOT_IDLE} for a wait on this node's own work. */
   private long idleUntilMs = NOT_IDLE;
 
-  /** When the effect that it runs has reported progress, on the group's clock; 0 if it never has. */
+  /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
   private long reportedMs;
 
   private boolean over;
@@ -77,40 +81,43 @@ final class Branch implements Lingering.Sender {
   /** Whether the watchdog has found the thread overdue, and the thread has not parked since. */
   private boolean seenOverdue;
 
-  /** What a branch waits for at the end of its journal, on the node that is active. */
+  /** The event that a branch waits for at the end of its journal, on the active node. */
   @FunctionalInterface
   interface Waiting {
-    /** What has come, null if nothing has. Called again when something was applied to the run; reads applied state. */
+    /**
+     * Returns the event's outcome, or null if it has not occurred. Reads applied state, and is called again whenever
+     * something is applied to the run.
+     */
     @Nullable Outcome poll();
 
     /**
-     * What has come while earlier outcomes of the run are not committed yet. So it may say only what is true whatever becomes
-     * of these; null if that is not known.
+     * Like {@link #poll}, but called while earlier outcomes of the run may be uncommitted. Returns only an outcome
+     * that is valid whether or not they commit, and otherwise null.
      */
     default @Nullable Outcome pollBeforeCommit() {
       return null;
     }
 
-    /** When to look again even if nothing is applied, on the group's clock. */
+    /** When to poll again even if nothing is applied, on the group's clock. */
     default long untilMs() {
       return RunHead.NEVER;
     }
 
-    /** The id of the child whose end is waited for, empty for none: only then is the thread woken by it. */
+    /** The workflow ID of the awaited child, or empty. A child's end wakes only the threads that name it here. */
     default String child() {
       return "";
     }
 
-    /** As what a signal will be read; null if it is not waited for. */
+    /** The type that the signal's payload will be decoded as, or null if the signal is not awaited. */
     default @Nullable Type signalType(String signal) {
       return null;
     }
   }
 
   /**
-   * A branch that has yet to be started.
+   * Creates a branch without starting its thread.
    *
-   * @param head where it stands, as it was applied
+   * @param head the branch's applied head
    * @param emptyBase see {@link BranchJournal}
    */
   Branch(
@@ -140,7 +147,7 @@ final class Branch implements Lingering.Sender {
     return services.crashGuard().new Tracker(host.info(), path);
   }
 
-  /** The branch whose thread this is, or null. */
+  /** Returns the branch of the current thread, or null. */
   static @Nullable Branch current() {
     return CURRENT.isBound() ? CURRENT.get() : null;
   }
@@ -169,7 +176,7 @@ final class Branch implements Lingering.Sender {
     return effects;
   }
 
-  /** Starts the thread. Needs the run's lock. */
+  /** Starts the thread. The caller must hold the run's lock. */
   void start(String name, Runnable body) {
     moves();
     host.runs();
@@ -184,7 +191,7 @@ final class Branch implements Lingering.Sender {
     try (WorkflowLog.Context _ = WorkflowLog.Context.of(host.info())) {
       binding().run(body);
     } catch (Incarnation.ThreadDiscarded discarded) {
-      // Another incarnation takes over, or none has to.
+      // Either another incarnation takes over, or none is needed.
     } catch (Throwable unexpected) {
       incarnation.failed(unexpected);
     } finally {
@@ -192,7 +199,7 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Runs something for this branch on another thread. */
+  /** Runs {@code body} on the calling thread, which is not the branch's own, with this branch's context bound. */
   void lend(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
     lent.enter(journal.position());
@@ -203,20 +210,24 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** What the workflow's code finds on its thread. Bound once: each call in between would lie on every stack that waits. */
+  /**
+   * The scoped values that workflow code sees. They are bound in one call, because each nested call would add frames
+   * to the stack of every waiting thread.
+   */
   private ScopedValue.Carrier binding() {
     return ScopedValue.where(CURRENT, this).where(Current.CONTEXT, incarnation.context());
   }
 
-  /** Carries out an operation: takes its outcome from the journal, or makes {@code action} produce it. */
+  /** Performs an operation: reads its outcome from the journal, or calls {@code action} to produce it. */
   Outcome perform(Operation operation, Supplier<Outcome> action) {
     return perform(operation, action, null);
   }
 
   /**
-   * Likewise.
+   * Performs an operation during which signals and updates may be handled.
    *
-   * @param meanwhile handles signals and updates that the journal may hold before the outcome; null if it holds none
+   * @param meanwhile handles the signals and updates that precede the outcome in the journal; null if there can be
+   *     none
    */
   Outcome perform(Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> meanwhile) {
     parkIfIgnoringDiscard();
@@ -224,7 +235,7 @@ final class Branch implements Lingering.Sender {
     if (!operation.lasts()) {
       return outcome(operation, action, meanwhile);
     }
-    // While an effect runs, a handler may ask for something else.
+    // A handler may perform other operations while an effect runs.
     Operation before = asked;
     asked = operation;
     try {
@@ -252,7 +263,7 @@ final class Branch implements Lingering.Sender {
       outcome = journal.take(operation);
     }
     if (outcome == null) {
-      // An effect whose intent is recorded may have happened: that is to be said first.
+      // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel = operation.isCancellable() && !journal.holdsIntent() ? scope.pendingCancel() : null;
       outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.act(operation, action);
       journal.produce(outcome);
@@ -261,7 +272,7 @@ final class Branch implements Lingering.Sender {
     return scope.passed(outcome);
   }
 
-  /** Waits for one of several things. */
+  /** Performs an operation that waits for an event, and returns its outcome. */
   Outcome await(Operation operation, Waiting waiting) {
     parkIfIgnoringDiscard();
     scope.checkMayBegin(operation);
@@ -273,11 +284,11 @@ final class Branch implements Lingering.Sender {
   }
 
   /**
-   * Encrypts or decrypts values. A codec failure never reaches the workflow's code.
+   * Runs {@code work}, which encrypts or decrypts values. A codec failure never reaches the workflow's code.
    *
-   * <p>An incarnation that only follows the journal is discarded, and rebuilt when the codec works again. One that has acted waits in
-   * place: it may hold the only copy of a side effect's outcome, or have side effects in flight in other branches, and a rebuilt
-   * incarnation would run them again.
+   * <p>An incarnation that only follows the journal is discarded, and rebuilt when the codec works again. One that has
+   * been active waits in place: it may hold the only copy of a side effect's outcome, or have side effects in flight
+   * in other branches, and a rebuilt incarnation would run them again.
    */
   <T> T withKeys(Supplier<T> work) {
     try {
@@ -290,7 +301,7 @@ final class Branch implements Lingering.Sender {
         if (hasActed) {
           host.blockage().beginKeyWait(withoutKey);
         } else {
-          // Under the same lock, so that no other branch begins to act in between.
+          // Under the same lock, so that no other branch becomes active in between.
           incarnation.lacksKey(withoutKey, work);
         }
       }
@@ -319,14 +330,17 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Ends the replica whose thread this is, if it is one's. Thrown at its code, the failure would be recorded as the workflow's. */
+  /**
+   * On a branch's thread, blocks the replica after a failed state read and unwinds the thread; elsewhere does nothing.
+   * If the exception reached workflow code, it would be recorded as the workflow's failure.
+   */
   static void readFailed(RuntimeException failure) {
     if (CURRENT.isBound()) {
       throw CURRENT.get().cannotRead(failure);
     }
   }
 
-  /** The same for a read on behalf of this branch, on any thread. Returns what to throw. */
+  /** Blocks the replica after a failed state read for this branch, and returns the error to throw. Any thread. */
   Incarnation.ThreadDiscarded cannotRead(RuntimeException failure) {
     if (incarnation.isAlive()) {
       incarnation.failed(failure);
@@ -334,24 +348,24 @@ final class Branch implements Lingering.Sender {
     return new Incarnation.ThreadDiscarded("the state cannot be read");
   }
 
-  /** Waits until {@code ready} holds, which is something that this node brings about. */
+  /** Waits until {@code ready} is true. For conditions that this node's own work fulfils. */
   void until(BooleanSupplier ready) {
     until(ready, RunHead.NEVER, false);
     moves();
   }
 
-  /** Waits for a time. */
+  /** Waits for {@code ms} milliseconds, without recording a timer. */
   void pause(long ms) {
     until(() -> false, services.clock().nowMs() + ms, false);
   }
 
   /**
-   * Waits until {@code ready} holds, or for a time.
+   * Waits until {@code ready} is true or the deadline passes.
    *
-   * @param ready is looked at under the run's lock, and may change what the lock guards
-   * @param untilMs on the group's clock, {@link RunHead#NEVER} if {@code ready} has to hold
-   * @param idle whether there is nothing to do before something comes, a signal or the time: meanwhile the run may be laid
-   *     to sleep, and need not be the first to hear that its node is active
+   * @param ready evaluated under the run's lock; may modify the state that the lock guards
+   * @param untilMs the deadline on the group's clock, or {@link RunHead#NEVER}
+   * @param idle whether the thread waits for an external event, such as a signal or a timer. An idle run may be put to
+   *     sleep, and its activation may be deferred when this node becomes its owner
    */
   void until(BooleanSupplier ready, long untilMs, boolean idle) {
     while (true) {
@@ -359,7 +373,7 @@ final class Branch implements Lingering.Sender {
       try (ShortLock _ = host.hold()) {
         incarnation.checkAlive();
         boolean holds = ready.getAsBoolean();
-        // Looking may have ended the incarnation, if a proposal was refused: then nothing would wake this thread.
+        // The condition may have had a proposal refused, which discards the incarnation. Nothing would wake us then.
         incarnation.checkAlive();
         long leftMs = untilMs == RunHead.NEVER ? Long.MAX_VALUE : untilMs - services.clock().nowMs();
         if (holds || leftMs <= 0) {
@@ -368,7 +382,7 @@ final class Branch implements Lingering.Sender {
         parks(idle, untilMs);
         host.dismissIfThrough();
         if (untilMs != RunHead.NEVER) {
-          // Under the lock: an alarm that went off before the thread counts as parked would be lost.
+          // Scheduled under the lock: an alarm that fired before the thread is marked as parked would be lost.
           alarm = services.runtime().schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
         }
       }
@@ -392,17 +406,17 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** The thread goes on with the workflow's code. */
+  /** Records that the thread is returning to workflow code. */
   void moves() {
     movedNanos = services.runtime().nanoTime();
   }
 
-  /** The thread has come to something that takes its time. */
+  /** Records that the thread has reached an operation that waits. */
   void waits() {
     waited = true;
   }
 
-  /** The thread has nothing more to do. */
+  /** Marks the branch as finished and notifies its parent. */
   void ended() {
     try (ShortLock _ = host.hold()) {
       over = true;
@@ -420,22 +434,22 @@ final class Branch implements Lingering.Sender {
 
   // -------------------------------------------------------------------------------- any thread
 
-  /** What the thread has asked for that may take its time; null if it does something else. */
+  /** The long-running operation in progress, or null. */
   @Nullable Operation asked() {
     return asked;
   }
 
-  /** Since when the thread has been in the workflow's code, or waits since then, on the monotonic clock. */
+  /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
   long movedNanos() {
     return movedNanos;
   }
 
-  /** Whether the thread ever has waited for something to come, or asked for a side effect. */
+  /** Whether the thread has ever waited for an external event or called a side effect. */
   boolean hasWaited() {
     return waited;
   }
 
-  /** There is something to read for this shadow's thread. Returns false if it has to be woken for that at once. */
+  /** Schedules a deferred wakeup for a shadow that has new entries. Returns false if the caller must wake it now. */
   boolean lags() {
     if (!lags && services.laggards().allowed()) {
       lags = true;
@@ -444,7 +458,7 @@ final class Branch implements Lingering.Sender {
     return lags;
   }
 
-  /** Sends an outcome that has waited for another one. */
+  /** Sends an outcome that was held back to be batched with the next one. */
   @Override
   public void sendLingering() {
     try (ShortLock _ = host.hold()) {
@@ -452,7 +466,7 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Has the thread read what has gathered. */
+  /** Delivers the deferred wakeup, so that the thread reads the entries that have accumulated. */
   void catchUp() {
     try (ShortLock _ = host.hold()) {
       lags = false;
@@ -460,7 +474,7 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Wakes the thread if it waits. */
+  /** Wakes the thread if it is parked. */
   void wakeUp() {
     try (ShortLock lock = host.hold()) {
       EngineRuntime.EngineThread waiting = takeParked();
@@ -472,7 +486,7 @@ final class Branch implements Lingering.Sender {
 
   // -------------------------------------------------------------------------------- under the run's lock
 
-  /** The thread if it waits, to be woken by the caller. */
+  /** Marks the thread as woken and returns it for the caller to wake. Returns null if it is not parked. */
   EngineRuntime.@Nullable EngineThread takeParked() {
     boolean waiting = parked;
     parked = false;
@@ -482,27 +496,26 @@ final class Branch implements Lingering.Sender {
     return waiting ? thread : null;
   }
 
-  /** Leaves the thread where it is. */
+  /** Leaves the thread parked forever, so that its code does not unwind. */
   void abandon() {
     abandoned = true;
     parked = false;
   }
 
-  /** Interrupts whatever the thread blocks on. */
   void interrupt() {
     if (thread != null) {
       thread.interrupt();
     }
   }
 
-  /** Has the thread reported as leaked unless it ends soon. */
+  /** Asks the runtime to report the thread as leaked unless it ends soon. */
   void expectEnd() {
     if (thread != null && !abandoned) {
       thread.discard(!effects.occupiesThread());
     }
   }
 
-  /** Ends the thread at its next operation. */
+  /** Drops unsent outcomes and makes the thread unwind at its next operation. */
   void die() {
     journal.drop();
     expectEnd();
@@ -510,7 +523,7 @@ final class Branch implements Lingering.Sender {
     wakeUp();
   }
 
-  /** Own outcomes of these positions were applied. */
+  /** Called when this incarnation's outcomes for positions {@code first} to {@code last} have been applied. */
   void confirmed(long first, long last) {
     journal.confirmed(first, last);
     if (over) {
@@ -518,23 +531,23 @@ final class Branch implements Lingering.Sender {
     }
   }
 
-  /** Whether the thread waits for a place of a queue and nothing else: that its outcomes are committed is no news to it. */
+  /** Whether the thread waits only for a queue permit, and so need not be woken when its outcomes commit. */
   boolean waitsForPlace() {
     return effects.awaited() != null && idleUntilMs() != NOT_IDLE;
   }
 
-  /** The own intent was applied. */
+  /** Called when this incarnation's intent has been applied. */
   void intentHeld(long position) {
     effects.intentHeld();
     journal.applied(position);
   }
 
-  /** The thread's effect has reported progress. */
+  /** Records that the branch's effect has reported progress. */
   void reported(long atMs) {
     reportedMs = atMs;
   }
 
-  /** When its effect reported progress last, on the group's clock; 0 if it never has. */
+  /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
   long reportedMs() {
     return reportedMs;
   }
@@ -543,22 +556,24 @@ final class Branch implements Lingering.Sender {
     return over;
   }
 
-  /** Whether the thread has ended, or waits and has nothing left to read. */
+  /** Whether the thread has finished, or is parked with nothing left to read. */
   boolean isThrough() {
     return over || parked && !lags;
   }
 
-  /** Whether the thread runs, or is about to. */
+  /** Whether the thread is running or has been woken. */
   boolean busy() {
     return !parked;
   }
 
-  /** For which time the thread waits; {@link #NOT_IDLE} if it does not wait, or for what this node does. */
+  /** The deadline of the thread's wait; {@link #NOT_IDLE} unless it is parked waiting for an external event. */
   long idleUntilMs() {
     return parked ? idleUntilMs : NOT_IDLE;
   }
 
-  /** The thread that does more than wait for this branch: its own, or that of its effect; null if none does. */
+  /**
+   * The thread that is executing for this branch: the effect's separate thread, else its own unless parked, else null.
+   */
   EngineRuntime.@Nullable EngineThread workingThread() {
     EngineRuntime.EngineThread beside = effects.beside();
     return beside == null && !parked ? thread : beside;

@@ -20,128 +20,136 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A branch's journal, as its thread goes through it and goes on where it ends.
+ * Replays one branch's journal for its thread, and appends to it once the thread reaches the end.
  *
- * <p>The thread takes outcomes from the journal. Where that ends it waits, until there is more or until this node is active. In
- * that moment it <em>begins to act</em>: its base is fixed, and it reads nothing more from the journal; what it finds there from now
- * on confirms it or ends the incarnation.
+ * <p>At the end of the journal, the thread waits until there are more entries or this node is active. In the latter
+ * case the branch <em>becomes active</em>: its base is fixed, and it stops reading the journal. Every entry that is
+ * applied from then on either confirms one of its outcomes or discards the incarnation.
  *
- * <p><b>To follow.</b> The newest applied entries are handed to the thread in memory; one that is further behind reads the store.
+ * <p><b>Reading.</b> Recently applied entries are passed to the thread in memory. A thread that is further behind
+ * reads the store.
  *
- * <p><b>To append.</b> Batching follows Nagle: what is produced while nothing is in flight goes out at once; while something is,
- * outcomes gather and go out together when it is applied, when there are many, or when the thread has to wait. So a lone assignment
- * is not delayed, and a busy workflow fills its entries, without a timer. Only the outcome of an effect {@linkplain Lingering waits
- * for a moment} for the next one, which is mostly there at once.
+ * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no proposal is in flight.
+ * Otherwise outcomes are batched until that proposal is applied, the batch is full, or the thread has to wait. A
+ * single assignment is therefore not delayed, and a busy workflow fills its entries, without a timer. Only the outcome
+ * of an effect {@linkplain Lingering lingers briefly}, because the next outcome usually follows immediately.
  *
- * <p><b>In flight.</b> A proposal that is refused because the leader has too much to do is sent again after a while, if nothing was
- * sent after it: to the journal that is the same as having waited in a queue. Otherwise a refusal is the end of the incarnation.
+ * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring leadership is resent
+ * after a backoff, provided it is the only one in flight. For the journal, this is equivalent to waiting in a queue.
+ * Any other refusal discards the incarnation.
  */
 final class BranchJournal {
-  /** Says that no version was marked. */
+  /** Indicates that no version marker is recorded. */
   static final int NO_VERSION = -1;
 
-  /** How many applied entries are kept for a thread that is behind; past it, the thread reads the store. */
+  /** The maximum number of applied entries buffered for a lagging thread. Beyond it, the thread reads the store. */
   static final int MAX_TAIL = 1024;
 
-  /** How many bytes of applied entries are kept: entries are as large as payloads may be. */
+  /** The maximum size of the buffered entries. A single entry can be as large as the largest payload. */
   static final int MAX_TAIL_BYTES = 256 << 10;
 
-  /** How many entries are read from the store at a time. */
+  /** The number of entries per read from the store. */
   static final int READ_AHEAD = 256;
 
-  /** Outcomes that are sent although something is in flight. */
+  /** A batch with this many outcomes is sent even while a proposal is in flight. */
   static final int MAX_BATCH = 256;
 
-  /** Bytes of outcomes that are sent although something is in flight. */
+  /** A batch of this size is sent even while a proposal is in flight. */
   static final int MAX_BATCH_BYTES = 64 << 10;
 
-  /** Outcomes that may be produced ahead of what is applied. */
+  /** The maximum number of unconfirmed outcomes before the thread has to wait. */
   static final int MAX_AHEAD = 4 * MAX_BATCH;
 
-  /** Bytes of outcomes that may be produced ahead of what is applied; a single larger one is let through. */
+  /** The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may exceed it. */
   static final int MAX_AHEAD_BYTES = 4 * MAX_BATCH_BYTES;
 
   /**
-   * The longest wait before a refused proposal is sent again, in milliseconds. The leader gets through what it had too much of
-   * in a few hundred; if everybody waited for longer, it would have nothing to do.
+   * The maximum backoff before a refused proposal is resent. An overloaded leader clears its backlog in a few hundred
+   * milliseconds, and would be idle if all runs waited longer.
    */
   private static final long MAX_BACKOFF_MS = 160;
 
-  /** The thread goes on from what it has just done itself. */
+  /** Replaces the timestamp of an outcome that this thread has just produced itself. */
   private static final long JUST_NOW = -1;
 
   private final Branch branch;
   private final RunHost host;
   private final RunServices services;
 
-  /** The base while nothing was read: that of a branch which this very incarnation has forked is not in the journal. */
+  /**
+   * The base if no entry was read. It is passed in because the fork of a branch that this incarnation forked may not
+   * be in the journal yet.
+   */
   private final long emptyBase;
 
-  // What was applied. Guarded by the run's lock.
+  // Applied state. Guarded by the run's lock.
 
   private BranchHead head;
 
-  /** The newest applied entries, up to the one before {@code head.next()}; the thread has not taken them yet. */
+  /** The most recently applied entries, up to {@code head.next() - 1}, that the thread has not taken yet. */
   private List<JournalEntry> tail = List.of();
 
   private long tailBytes;
 
-  // What the thread has produced; nothing as long as it only follows. Guarded by the run's lock.
+  // Produced outcomes; unused while the branch is passive. Guarded by the run's lock.
 
-  /** Who computes the outcomes; null until the branch acts. */
+  /** The author of this branch's outcomes; null until the branch becomes active. */
   private @Nullable Author author;
 
   /** The last position that was read from the applied journal. */
   private long base;
 
-  /** The last position that has an outcome, and the last one that is known to be applied as this incarnation's own. */
+  /** The last position that has an outcome, applied or not. */
   private long produced;
 
+  /** The last position that is known to be applied with this incarnation's outcome. */
   private long confirmed;
 
-  /** When the oldest outcome was produced that is not confirmed, as {@link OutcomeOrder} knows it. */
+  /** The {@link OutcomeOrder} sequence number of the oldest unconfirmed outcome. */
   private long oldestUnconfirmed = OutcomeOrder.NONE;
 
   private List<ByteString> gathered = List.of();
   private long gatheredFrom;
   private int gatheredBytes;
 
-  /** When the first of what has gathered was produced, in the order of all branches. */
+  /** The {@link OutcomeOrder} sequence number of the first outcome in the unsent batch. */
   private long gatheredSince = OutcomeOrder.NONE;
 
-  /** Proposals of which it is not known yet what became of them, in the order of sending. */
+  /** Proposals that have been neither applied nor refused, in the order of sending. */
   private List<Proposal> inFlight = List.of();
 
   private int inFlightBytes;
 
-  /** Whether what has gathered waits for the next outcome only. */
+  /** Whether the batch is being held back only to be sent with the next outcome. */
   private boolean lingers;
 
-  /** Whether the only proposal in flight was refused and waits to be sent again: nothing may overtake it. */
+  /**
+   * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal may overtake it.
+   */
   private boolean stalled;
 
-  /** How often it was refused. */
+  /** The number of consecutive refusals. */
   private int refusals;
 
-  // The thread's own.
+  // Confined to the branch's thread.
 
-  /** Entries that were taken or read, and not passed yet. */
+  /** Entries from the tail or the store that have not been replayed yet. */
   private final ArrayDeque<JournalEntry> ahead = new ArrayDeque<>(1);
 
-  /** The next position that lacked its outcome when the thread last looked. */
+  /** The first position without an outcome when the thread last checked. */
   private long end;
 
   private long position;
   private long filledMs;
 
-  /** What the thread waits for at the journal's end, null for nothing. Read by any. */
+  /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
   private volatile Branch.@Nullable Waiting awaited;
 
   /**
-   * A journal that the thread begins to go through.
+   * Creates a journal that is positioned before its first entry.
    *
-   * @param head where the branch stands
-   * @param begunMs when the branch began, on the group's clock
+   * @param head the branch's applied head
+   * @param begunMs when the branch started, on the group's clock
    */
   BranchJournal(Branch branch, RunHost host, RunServices services, BranchHead head, long emptyBase, long begunMs) {
     this.branch = branch;
@@ -154,35 +162,35 @@ final class BranchJournal {
 
   // -------------------------------------------------------------------------------- on the branch's thread
 
-  /** The last position that the thread has passed. */
+  /** The last position that the thread has replayed or produced. */
   long position() {
     return position;
   }
 
-  /** When the last position was filled, on the group's clock; {@link #JUST_NOW} if this thread has done that. */
+  /** The timestamp of the last outcome, on the group's clock; {@link #JUST_NOW} if this thread produced it. */
   long filledMs() {
     return filledMs;
   }
 
-  /** Since when the thread wants to do what comes next, on the group's clock. */
+  /** When the next operation started, on the group's clock: the timestamp of the last outcome. */
   long sinceMs() {
     return filledMs == JUST_NOW ? services.clock().nowMs() : filledMs;
   }
 
   /**
-   * Passes the next position if the journal has it, waiting for it while this node is passive.
+   * Replays the next position if it is recorded. While this node is passive, waits for it to be recorded.
    *
-   * @return its outcome, or null if the thread is to perform the operation and {@link #produce} its outcome
+   * @return its outcome, or null if the caller must perform the operation and {@link #produce} its outcome
    */
   @Nullable Outcome take(Operation operation) {
     return isRecorded(true) ? pass(operation) : null;
   }
 
   /**
-   * Passes the next position if it marks the version that {@code operation} asks for.
+   * Replays the next position if it is the version marker that {@code operation} asks for.
    *
-   * @return the version; 0 if something else is recorded: the run had passed this place before it was changed; {@link
-   *     #NO_VERSION} if nothing is, and the thread is to mark one
+   * @return the version; 0 if another outcome is recorded, because the run passed this point before the code changed;
+   *     {@link #NO_VERSION} if nothing is recorded, and the caller must produce the marker
    */
   int takeVersion(Operation.MarkVersion operation) {
     if (!isRecorded(true)) {
@@ -194,8 +202,8 @@ final class BranchJournal {
   }
 
   /**
-   * Takes the next position from the journal, or produces its outcome once what the branch waits for has come. Until then the
-   * thread does not act: a run that waits costs nothing when leaders change.
+   * Replays the next position, or produces its outcome once the awaited event has occurred. The branch does not become
+   * active while it waits, so a waiting run need not be rebuilt when its owner changes.
    */
   Outcome await(Operation operation, Branch.Waiting waiting) {
     while (true) {
@@ -213,13 +221,13 @@ final class BranchJournal {
         sleep(waiting, seen);
       } else if (beginsToActAtOnce() && isMine(arrived)) {
         produce(arrived);
-        // A child's result comes sealed from the state.
+        // A child's result is read from the state, where it is sealed.
         return opened(arrived);
       }
     }
   }
 
-  /** A signal is received by one branch only. */
+  /** Claims a signal for this branch, since only one branch may receive it. Returns true for any other outcome. */
   private boolean isMine(Outcome arrived) {
     return !(arrived instanceof Outcome.Received received) || branch.incarnation().tryClaim(received.entry().sequence());
   }
@@ -235,12 +243,14 @@ final class BranchJournal {
     awaited = null;
   }
 
-  /** Whether something was applied that the thread has not looked at, or it may not act any more. Needs the lock. */
+  /**
+   * Whether the run has changed since {@code seen}, or the branch may no longer produce outcomes. Requires the lock.
+   */
   private boolean hasNews(long seen) {
     return host.changes() != seen || !mayAct();
   }
 
-  /** Whether what the code does now has not been done before: it is not going through its journal. */
+  /** Whether the code is executing for the first time, rather than replaying the journal. */
   boolean isLive() {
     if (!ahead.isEmpty()) {
       return false;
@@ -251,10 +261,11 @@ final class BranchJournal {
   }
 
   /**
-   * Rule <b>Active</b>: waits until the journal has the next position, or this node is active; one applied state decides.
+   * Waits until the next position is recorded or this node is active. Implements the rule <b>Active</b>: both facts
+   * are read from the same applied state.
    *
-   * @param acts whether the caller acts if it may, and does not only look whether there is something to do
-   * @return whether the journal has it, and it is at hand
+   * @param acts whether the branch becomes active if it can; false if the caller only polls for an event
+   * @return whether the position is recorded; if so, its entry has been loaded
    */
   private boolean isRecorded(boolean acts) {
     branch.incarnation().checkAlive();
@@ -264,7 +275,7 @@ final class BranchJournal {
     if (ahead.isEmpty()) {
       branch.until(() -> advance() || (acts ? beginsToAct() : mayAct()), RunHead.NEVER, !acts);
       if (!read()) {
-        // It is over for so long that its journal is gone, which this thread has not gone through.
+        // The run finished so long ago that its journal was deleted before this thread replayed it.
         host.removed();
         throw new Incarnation.ThreadDiscarded("the run was removed");
       }
@@ -272,7 +283,9 @@ final class BranchJournal {
     return !ahead.isEmpty();
   }
 
-  /** Reads from the store what {@link #advance} has found and not taken. Returns whether it was there. */
+  /**
+   * Reads from the store the entries that {@link #advance} did not find in the tail. Returns false if they are gone.
+   */
   private boolean read() {
     return !ahead.isEmpty()
         || end <= position + 1
@@ -291,7 +304,7 @@ final class BranchJournal {
         ? operation.otherArguments(entry, services::secret)
         : operation.divergence(entry, id -> branch.scope().version(id) != null, services::secret);
     if (what != null) {
-      // Where there are no owners, this was no reason to stop in earlier releases.
+      // Earlier releases, which have no owners, do not block a replica for differing arguments.
       boolean stops = !matches || services.ownership().owners().inForce();
       try (ShortLock _ = host.hold()) {
         branch.incarnation().checkAlive();
@@ -305,7 +318,7 @@ final class BranchJournal {
         throw new Incarnation.ThreadDiscarded(what.message());
       }
     }
-    // What a restart has kept is older than the run.
+    // Entries that a restart carried over are older than the run.
     filledMs = Math.max(filledMs, ahead.removeFirst().timeMs());
     position++;
     branch.moves();
@@ -313,15 +326,15 @@ final class BranchJournal {
     return entry.outcome();
   }
 
-  /** Adds the outcome of the next position and runs ahead, as far as bounds allow. */
+  /** Appends the outcome of the next position. Waits for it to commit only if too many outcomes are unconfirmed. */
   void produce(Outcome outcome) {
     byte[] encoded = branch.withKeys(() -> services.sealed(outcome)).encode();
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
-      // What became of an effect that runs at most once is nobody's guess if it is lost.
+      // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result is unknown.
       boolean held = head.intent() != null && head.next() == position + 1;
-      // In this order, a stack overflow anywhere below leaves the thread with what it has.
+      // Keep this order, so that a stack overflow anywhere below leaves the thread's state consistent.
       add(encoded);
       filledMs = JUST_NOW;
       position++;
@@ -340,8 +353,9 @@ final class BranchJournal {
   }
 
   /**
-   * Rule <b>Output commit</b>: returns when every outcome that this incarnation has produced so far, in whichever
-   * branch, was accepted and applied as its own. That the positions are filled would not be enough.
+   * Waits until every outcome that this incarnation has produced so far, in any branch, has been applied. Implements
+   * the rule <b>Output commit</b>. It is not enough that the positions are filled: another author could have filled
+   * them.
    */
   void outputCommit() {
     OutcomeOrder order;
@@ -360,35 +374,35 @@ final class BranchJournal {
 
   // -------------------------------------------------------------------------------- any thread
 
-  /** The next position that lacks its outcome, as far as was applied. */
+  /** The first position without an applied outcome. */
   long next() {
     try (ShortLock _ = host.hold()) {
       return head.next();
     }
   }
 
-  /** Whether an intent is held for the thread's next position. */
+  /** Whether an intent is recorded for the thread's next position. */
   boolean holdsIntent() {
     try (ShortLock _ = host.hold()) {
       return head.intent() != null && head.next() == position + 1;
     }
   }
 
-  /** As what a signal will be read that the thread waits for; null if it does not wait for that one. */
+  /** The type that the signal's payload will be decoded as, or null if the thread is not waiting for that signal. */
   @Nullable Type awaitedAs(String signal) {
     Branch.Waiting present = awaited;
     return present == null ? null : present.signalType(signal);
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock: what was applied
+  // ---------------------------------------------------------------- under the run's lock: applied state
 
   BranchHead head() {
     return head;
   }
 
   /**
-   * Where the branch stands now. A head that was read from the store may be ahead of what the apply thread has told so far,
-   * and never goes back.
+   * Advances the head, but never moves it back: a head that was read from the store may be ahead of the apply thread's
+   * notifications.
    */
   void head(BranchHead changed) {
     if (changed.next() >= head.next()) {
@@ -396,13 +410,13 @@ final class BranchJournal {
     }
   }
 
-  /** Another state took the place of the one before. */
+  /** Resets the head after the state was replaced by a snapshot. */
   void replaced(BranchHead other) {
     head = other;
     clearTail();
   }
 
-  /** Keeps applied entries for the thread, if they are not too many. */
+  /** Buffers applied entries for the thread, or clears the buffer if they would exceed its limits. */
   void publish(List<JournalEntry> entries) {
     long bytes = tailBytes;
     for (JournalEntry entry : entries) {
@@ -424,7 +438,10 @@ final class BranchJournal {
     tailBytes = 0;
   }
 
-  /** Takes what was applied since the thread last looked. Returns whether there is anything; {@link #read} may have to get it. */
+  /**
+   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link #read} loads those
+   * that were not buffered.
+   */
   private boolean advance() {
     end = head.next();
     if (atEnd()) {
@@ -438,18 +455,18 @@ final class BranchJournal {
     return true;
   }
 
-  /** Whether the thread has come to the end of what was applied. */
+  /** Whether the thread has reached the end of the applied journal. */
   private boolean atEnd() {
     return head.next() <= position + 1;
   }
 
-  /** Likewise, for other threads than the branch's. */
+  /** Like {@link #atEnd}, for callers on other threads. */
   boolean hasPassedAll() {
-    // The position belongs to the thread; having read this one makes it visible.
+    // The position is confined to the branch's thread. Reading the atomic counter first makes it visible.
     return branch.incarnation().passed() >= 0 && atEnd();
   }
 
-  /** Whether the journal ends here and this node is active. */
+  /** Whether the branch is active, or can become so: it is at the end of its journal and this node is active. */
   private boolean mayAct() {
     return hasActed() || host.isActive() && atEnd();
   }
@@ -473,17 +490,17 @@ final class BranchJournal {
     }
   }
 
-  /** Whether the thread acts: it reads no more from the journal. */
+  /** Whether the branch has become active, and so no longer reads the journal. */
   boolean hasActed() {
     return author != null;
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock: to append
+  // ---------------------------------------------------------------- under the run's lock: appending
 
-  /** Who computes the outcomes. */
+  /** The author of this branch's outcomes. The branch must be active. */
   Author author() {
     if (author == null) {
-      throw new IllegalStateException("a thread that has not begun to act has no outcomes of its own");
+      throw new IllegalStateException("the branch has no author because it has not become active");
     }
     return author;
   }
@@ -493,14 +510,14 @@ final class BranchJournal {
   }
 
   /**
-   * Whether the outcome before {@code position} is this incarnation's own. Once that has committed, nobody else has come there
-   * before.
+   * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome has committed, no
+   * other incarnation can have reached {@code position} earlier.
    */
   boolean continuesOwn(long position) {
     return base < position - 1;
   }
 
-  /** Takes the outcome of the next position; sends nothing yet. */
+  /** Adds the outcome of the next position to the batch without sending it. */
   void add(byte[] outcome) {
     if (gathered.isEmpty()) {
       gathered = new ArrayList<>(1);
@@ -512,7 +529,7 @@ final class BranchJournal {
     produced++;
   }
 
-  /** Sends what has gathered, if it is time to. */
+  /** Sends the batch if it is full or no proposal is in flight. */
   private void flushIfDue() {
     if (inFlight.isEmpty() || gathered.size() >= MAX_BATCH || gatheredBytes >= MAX_BATCH_BYTES) {
       flush();
@@ -520,7 +537,7 @@ final class BranchJournal {
     reindex();
   }
 
-  /** Sends what has gathered with the next outcome, when the thread has to wait, or in a moment. */
+  /** Holds a single outcome back until the next one is produced, the thread waits, or the linger time expires. */
   private void linger() {
     if (inFlight.isEmpty() && gathered.size() == 1) {
       lingers = true;
@@ -531,14 +548,14 @@ final class BranchJournal {
     }
   }
 
-  /** Sends what lingers. */
+  /** Sends the batch if it is lingering. */
   void sendLingering() {
     if (lingers) {
       flush();
     }
   }
 
-  /** Sends what has gathered. While the leader is overloaded, nothing is sent after what it has refused. */
+  /** Sends the batch, unless a refused proposal has not been applied yet. */
   void flush() {
     lingers = false;
     if (gathered.isEmpty() || held()) {
@@ -563,7 +580,7 @@ final class BranchJournal {
   }
 
   /**
-   * Sends an intent for {@code position}, after all outcomes before it.
+   * Proposes an intent for {@code position}, after all earlier outcomes.
    *
    * @return false if it cannot be sent now; the thread is woken when it can
    */
@@ -594,12 +611,12 @@ final class BranchJournal {
     services.proposer().proposeAsOwner(proposal.command, proposal);
   }
 
-  /** Whether the thread has run so far ahead that it has to wait. */
+  /** Whether the unconfirmed outcomes have reached their limit, so that the thread has to wait. */
   private boolean full() {
     return produced - confirmed >= MAX_AHEAD || inFlightBytes + gatheredBytes >= MAX_AHEAD_BYTES;
   }
 
-  /** Whether there is room for more; if not, sends what may make some. */
+  /** Returns whether another outcome may be produced. If not, sends the batch so that capacity is freed. */
   private boolean makesRoom() {
     if (!full()) {
       return true;
@@ -608,9 +625,9 @@ final class BranchJournal {
     return false;
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock: what is in flight
+  // ---------------------------------------------------------------- under the run's lock: proposals in flight
 
-  /** Own outcomes of these positions were applied: the next ones can go. */
+  /** Called when this incarnation's outcomes for these positions have been applied. Sends the next batch. */
   void confirmed(long first, long last) {
     confirmed = last;
     applied(first);
@@ -631,12 +648,12 @@ final class BranchJournal {
     return position <= confirmed;
   }
 
-  /** Whether everything that was produced is confirmed. */
+  /** Whether every produced outcome is confirmed. */
   boolean allConfirmed() {
     return produced == confirmed;
   }
 
-  /** The proposal that began at {@code position} was applied, accepted or not. */
+  /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
   void applied(long position) {
     for (Proposal proposal : inFlight) {
       if (proposal.position == position) {
@@ -653,7 +670,7 @@ final class BranchJournal {
     }
   }
 
-  /** When the oldest outcome was produced that is not known to be applied; {@link OutcomeOrder#NONE} if there is none. */
+  /** The sequence number of the oldest unconfirmed outcome, or {@link OutcomeOrder#NONE}. */
   private long oldest() {
     for (Proposal proposal : inFlight) {
       if (proposal.since != OutcomeOrder.NONE) {
@@ -663,12 +680,12 @@ final class BranchJournal {
     return gatheredSince;
   }
 
-  /** Whether it is known of every proposal what became of it. */
+  /** Whether every proposal has been applied or refused. */
   boolean resolved() {
     return inFlight.isEmpty();
   }
 
-  /** Forgets what has not been sent, and what waits to be sent again. */
+  /** Drops the unsent batch, and any proposal that is waiting to be resent. */
   void drop() {
     lingers = false;
     gathered = List.of();
@@ -682,9 +699,9 @@ final class BranchJournal {
   }
 
   /**
-   * Keeps a refused proposal, to be sent again.
+   * Schedules a refused proposal to be resent.
    *
-   * @return false if that would let it be overtaken, or would not help
+   * @return false if another proposal could overtake it, or the refusal is not transient
    */
   private boolean keep(Proposal proposal, ProposalResult.Reason reason) {
     long backoffMs = Math.min(MAX_BACKOFF_MS, services.backoffMs(refusals));
@@ -702,7 +719,7 @@ final class BranchJournal {
     return true;
   }
 
-  /** Sends a proposal again that was kept. */
+  /** Resends a refused proposal after its backoff. */
   void resend(Proposal proposal) {
     if (stalled && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
       stalled = false;
@@ -711,10 +728,10 @@ final class BranchJournal {
   }
 
   /**
-   * A proposal was refused; nothing was appended.
+   * Handles the refusal of a proposal, which means that it was not appended to the log.
    *
-   * @param alive whether the incarnation has a use for it
-   * @return whether the incarnation can go on
+   * @param alive whether the incarnation is still alive
+   * @return whether the proposal will be resent, so that the incarnation can continue
    */
   boolean refused(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
     if (alive && keep(proposal, reason)) {
@@ -724,7 +741,7 @@ final class BranchJournal {
     return false;
   }
 
-  /** One command in flight. */
+  /** A checkpoint or intent command in flight. */
   final class Proposal implements CommandRelay.Lasting {
     private final byte[] command;
     private final long position;
@@ -740,7 +757,7 @@ final class BranchJournal {
 
     @Override
     public void appended(long term, long index) {
-      // Whether it commits is seen by applying. What another owner has overtaken is rejected by the fence.
+      // The result is learned when the entry is applied. Fencing rejects it if another owner has taken over.
     }
 
     @Override

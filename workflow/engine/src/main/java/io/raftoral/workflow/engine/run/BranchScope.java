@@ -24,8 +24,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the code of one branch has made and been told so far, and so what it may ask for: no operation inside another, none that
- * waits in a handler, none beyond the journal's limit. Confined to the branch's thread, where not said.
+ * The workflow-level state of one branch: its variables, handlers, versions, sagas and cancellation status.
+ *
+ * <p>It also decides which operations are allowed: none inside another operation, none that waits inside a handler,
+ * and none beyond the journal limit. Confined to the branch's thread unless noted otherwise.
  */
 final class BranchScope {
   private final Branch branch;
@@ -33,57 +35,59 @@ final class BranchScope {
   private final RunLimits limits;
   private final @Nullable BranchScope parent;
 
-  /** Also read by an effect of the branch that runs beside it, and by people who ask. No map before the first. */
+  /** Also read by an effect that runs on a separate thread, and by queries. Allocated on first use. */
   private volatile Map<String, Variable<?>> variables = Map.of();
 
-  /** By signal or update. Replaced whole, read by any thread. */
+  /** Keyed by signal or update name. Copied on write, read by any thread. */
   private volatile Map<String, Handler> handlers = Map.of();
 
-  /** Versions of changed places that the branch has asked for, by change. Few workflows have any: no map before the first. */
+  /**
+   * The versions that the branch has looked up, by change ID. Allocated on first use, since few workflows have any.
+   */
   private Map<String, Integer> versions = Map.of();
 
-  /** Signals and updates that a branch above handles, which goes on doing that while it waits for this one. */
+  /** The signals and updates that an ancestor handles. It continues to do so while it waits for this branch. */
   private final Set<String> handledAbove;
 
-  /** The latest time that this branch has seen; its clock never goes back. */
+  /** The latest time that this branch has observed, so that its clock never goes backwards. */
   long latestMs;
 
-  /** What the thread is doing that may not be interrupted by another operation, or null. */
+  /** The operation being executed, inside which no other may start; or null. */
   private @Nullable Operation busyWith;
 
-  /** Whether an interceptor runs, and not the code that it wraps. */
+  /** Whether the thread is in an interceptor, rather than in the code that it wraps. */
   boolean intercepted;
 
   /** The signal or update that is being handled, or null. */
   @Nullable String handling;
 
-  /** Set once the journal is full. */
+  /** The error message, set once the journal is full. */
   private @Nullable String limitReached;
 
-  /** Set once the room is used up as well that is left for undoing sagas. */
+  /** The error message, set once the extra journal capacity for saga compensation is exhausted too. */
   private @Nullable String undoLimitReached;
 
-  /** Whether the branch has learned that something above it is to end; later it may do what it does undisturbed. */
+  /** Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt later operations. */
   private boolean outerDelivered;
 
-  /** Whether the branch has learned that it is itself to end. */
+  /** Whether this branch's own cancellation has been delivered. */
   private boolean ownDelivered;
 
-  /** How many sagas are being undone, one inside the other: until that is done the branch learns of nothing. */
+  /** The number of nested sagas that are compensating. No cancellation is delivered until it is zero. */
   private int undoing;
 
-  /** Whether this branch is part of what undoes a saga of a branch above. */
+  /** Whether this branch was forked by a compensation in an ancestor. */
   private final boolean undoesAbove;
 
-  /** Why the branch itself is to end, null if it is not. Written by the thread of the branch that forked it. */
+  /** Why this branch was cancelled, or null. Written by the parent's thread. */
   private volatile @Nullable String ownReason;
 
   /**
-   * What a branch does with signals or updates of one name.
+   * The handler for the signals or updates of one name.
    *
-   * @param update whether it is for updates
-   * @param argument their type
-   * @param result of an update; {@code Void.class} for a signal
+   * @param update whether it handles updates
+   * @param argument the payload type
+   * @param result the result type of an update; {@code Void.class} for a signal
    */
   record Handler(
       boolean update,
@@ -108,9 +112,9 @@ final class BranchScope {
     outerDelivered = parent != null && (parent.outerDelivered || parent.ownDelivered || parent.undoing > 0);
   }
 
-  // -------------------------------------------------------------------------------- what it may ask for
+  // -------------------------------------------------------------------------------- allowed operations
 
-  /** Throws if the code may not ask for {@code operation} now. */
+  /** Throws if {@code operation} is not allowed now. */
   void checkMayBegin(Operation operation) {
     checkIdle();
     String full = hasRoomToUndo() ? undoLimitReached : limitReached;
@@ -120,11 +124,11 @@ final class BranchScope {
     if (handling != null && operation.isCancellable()) {
       throw new IllegalStateException(
           "\"" + operation.shown() + "\" in the handler of \"" + handling + "\" of " + host.info().workflowId()
-              + ": a handler changes variables, and leaves what takes time to the workflow's own code");
+              + ": a handler may change variables but must not wait; move this call to the workflow's main code");
     }
   }
 
-  /** Throws inside an effect or a computation. */
+  /** Throws if called inside an effect, a computation or an interceptor. */
   void checkIdle() {
     String inside = inside();
     if (inside != null) {
@@ -136,14 +140,14 @@ final class BranchScope {
 
   private @Nullable String inside() {
     if (Current.EFFECT.isBound()) {
-      // It may have a thread of its own, while the branch does something else.
+      // The effect may be on a separate thread, while the branch executes something else.
       EffectContext effect = Current.EFFECT.get();
       return Operation.Effect.shown(effect.effect(), effect.attempt());
     }
     return busyWith != null ? busyWith.shown() : intercepted ? "an interceptor" : null;
   }
 
-  /** What comes of an operation that is performed here: nothing else may be asked for meanwhile. */
+  /** Executes an operation on this node and returns its outcome. No other operation may start meanwhile. */
   Outcome act(Operation operation, Supplier<Outcome> action) {
     if (journalIsFull()) {
       return new Outcome.LimitReached(
@@ -158,7 +162,7 @@ final class BranchScope {
     }
   }
 
-  /** Runs a handler while an effect runs: it may ask for operations. */
+  /** Runs a handler while an effect is in flight. The handler may perform operations. */
   void handleMeanwhile(Runnable handler) {
     Operation before = busyWith;
     busyWith = null;
@@ -169,23 +173,23 @@ final class BranchScope {
     }
   }
 
-  /** Whether no operation can begin any more. */
+  /** Whether the journal has no capacity for another operation. */
   boolean journalIsFull() {
-    // Two positions are left for saying so and for the end. (A timer that fires may use one more.)
+    // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use one more.
     return branch.incarnation().passed() + 2 >= maxJournal();
   }
 
-  /** Undoing sagas may take as many positions again as everything else. */
+  /** The journal limit, which is doubled for saga compensation. */
   private long maxJournal() {
     return hasRoomToUndo() ? 2L * limits.maxJournal() : limits.maxJournal();
   }
 
-  /** Whether the branch undoes a saga, and has more room for that: runs of the first format have none. */
+  /** Whether the branch is compensating and gets extra journal capacity. Runs of the first format get none. */
   private boolean hasRoomToUndo() {
     return isUndoing() && host.info().format() != Format.FIRST;
   }
 
-  /** The branch learns of an outcome, which may be another than was asked for. */
+  /** Delivers an outcome to the workflow code: returns it, or throws if it is a cancellation or a reached limit. */
   Outcome passed(Outcome outcome) {
     switch (outcome) {
       case Outcome.LimitReached reached -> {
@@ -206,9 +210,9 @@ final class BranchScope {
     return outcome;
   }
 
-  // -------------------------------------------------------------------------------- whether it is to end
+  // -------------------------------------------------------------------------------- cancellation and sagas
 
-  /** Why the branch is to end, as far as it may learn of it now and has not yet; null if it is not. */
+  /** The reason of a cancellation that has not been delivered and can be now, or null. */
   @Nullable String pendingCancel() {
     if (undoing > 0) {
       return null;
@@ -222,15 +226,15 @@ final class BranchScope {
     return own != null ? own : parent == null ? host.cancelReason() : parent.requested();
   }
 
-  /** The branch has learned that it is to end. */
+  /** Records that the cancellation has been delivered to the workflow code. */
   void cancelDelivered() {
     outerDelivered = true;
     ownDelivered = true;
   }
 
   /**
-   * Runs the steps of a saga, and if they fail, what undoes them. That needs no record of its own: the code that registers a
-   * compensation runs again wherever the run is rebuilt, and compensations perform operations like any other code.
+   * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry of its own: replay
+   * registers the compensations again, and they perform operations like any other code.
    */
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
@@ -240,7 +244,7 @@ final class BranchScope {
     } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
-      // Requests to end the branch wait until this is done.
+      // Cancellation is deferred until compensation has finished.
       undoing++;
       try {
         compensate(compensations, failed);
@@ -261,12 +265,12 @@ final class BranchScope {
       } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
         throw engine;
       } catch (Throwable failed) {
-        // The others are still to be undone, and the first failure is the one to be reported.
+        // Continue with the remaining compensations, and report the original failure.
         if (failed != why) {
           why.addSuppressed(failed);
         }
         if (branch.journal().isLive()) {
-          // Code that catches the first failure may never look at what it suppressed.
+          // Code that catches the original failure may never inspect its suppressed exceptions.
           branch.services().failed("a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
         }
       }
@@ -281,12 +285,12 @@ final class BranchScope {
     return outerDelivered || ownDelivered;
   }
 
-  /** Another branch has decided: this one is to end. Any thread. */
+  /** Requests the cancellation of this branch, because another branch has decided the join. Any thread. */
   void cancel(String reason) {
     ownReason = reason;
   }
 
-  // -------------------------------------------------------------------------------- what it has made
+  // ---------------------------------------------------------------- handlers, versions and variables
 
   void handler(String name, Handler handler) {
     Map<String, Handler> more = new TreeMap<>(handlers);
@@ -294,22 +298,25 @@ final class BranchScope {
     handlers = more;
   }
 
-  /** What handles a signal or update in this branch, null if nothing does. Any thread. */
+  /** This branch's handler for a signal or update, or null. Any thread. */
   @Nullable Handler handler(String name) {
     return handlers.get(name);
   }
 
-  /** The names of all signals and updates that have a handler in this branch, in order. Never changed. */
+  /** The sorted names of the signals and updates that this branch handles. The returned set never changes. */
   Set<String> handled() {
     return handlers.keySet();
   }
 
-  /** Whether a signal or update has a handler, here or in a branch above. */
+  /** Whether this branch or an ancestor has a handler for the signal or update. */
   boolean isHandled(String name) {
     return handlers.containsKey(name) || handledAbove.contains(name);
   }
 
-  /** What a branch or an effect that begins now sees of this branch and of those above it. Called on the branch's thread. */
+  /**
+   * The values that a branch or effect started now inherits from this branch and its ancestors. Called on the branch's
+   * thread.
+   */
   InheritedVariables inherited() {
     InheritedVariables above = InheritedVariables.current();
     if (handlers.isEmpty()) {
@@ -327,12 +334,12 @@ final class BranchScope {
     versions.put(change, version);
   }
 
-  /** Which version of a change the run has, null if it was not asked for. */
+  /** The run's version for a change ID, or null if this branch has not looked it up. */
   @Nullable Integer version(String change) {
     return versions.get(change);
   }
 
-  /** The branch has declared a variable. */
+  /** Registers a variable that this branch has declared. */
   void variable(String name, Variable<?> variable) {
     if (variables.isEmpty()) {
       variables = new ConcurrentHashMap<>();
@@ -340,13 +347,13 @@ final class BranchScope {
     variables.put(name, variable);
   }
 
-  /** A variable of this branch or of one that has forked it. */
+  /** Finds a variable of this branch or an ancestor; null if there is none. */
   @Nullable Variable<?> variable(String name) {
     Variable<?> own = variables.get(name);
     return own != null || parent == null ? own : parent.variable(name);
   }
 
-  /** Whether {@code other} is this branch or has, directly or not, forked it. */
+  /** Whether {@code other} is this scope or one of its ancestors. */
   boolean isWithin(BranchScope other) {
     return this == other || parent != null && parent.isWithin(other);
   }

@@ -11,14 +11,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How workflow code waits: for a time, a condition, a signal, a child, other branches, or the next attempt of an effect. Whatever
- * it is, signals and updates that have a handler are handled meanwhile, in the order in which they come.
+ * Implements the waits of workflow code: for a timer, a condition, a signal, a child, other branches, or an effect's
+ * retry. During any wait, signals and updates that have a handler are handled in arrival order.
  */
 final class BranchWaits {
-  /** Stands for "no timer was set". */
+  /** The deadline of a wait without a timer. */
   static final long NO_TIMER = RunHead.NEVER;
 
-  /** Stands for a wait that has not begun. */
+  /** The start time of a wait that has not started. */
   private static final long NOT_YET = -1;
 
   private final RunContext context;
@@ -29,25 +29,25 @@ final class BranchWaits {
     this.reception = reception;
   }
 
-  /** Makes the operation that waits, given the names of the signals that may come before, and since when it does. */
+  /** Creates the operation for a wait, from the names of the signals that may arrive during it and its start time. */
   @FunctionalInterface
   interface Asking {
     Operation operation(Set<String> signals, long sinceMs);
   }
 
-  /** Handles what comes until {@code condition} holds or the timer is over; returns whether it holds. */
+  /** Waits until {@code condition} is true or the deadline passes. Returns whether the condition is true. */
   boolean await(Operation.Purpose purpose, BooleanSupplier condition, long deadlineMs) {
     Outcome over = await(timed(purpose, "", deadlineMs, null), "", Void.class, new Timer(deadlineMs), condition);
     return over == null || condition.getAsBoolean();
   }
 
-  /** Waits for a signal until a time, {@link #NO_TIMER} for ever, and handles the others that come meanwhile. */
+  /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
   @Nullable Outcome awaitSignal(String signal, Type type, long deadlineMs) {
     return await(
         timed(Operation.Purpose.SIGNAL, signal, deadlineMs, null), signal, type, new Timer(deadlineMs), () -> false);
   }
 
-  /** Handles what comes until a failed effect is to be tried again. */
+  /** Waits until a failed effect is due for its next attempt. */
   void awaitRetry(String effect, Operation.Failing failing, long deadlineMs) {
     var _ =
         await(
@@ -64,7 +64,7 @@ final class BranchWaits {
         new Operation.Wait(purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
   }
 
-  /** Until a time on the group's clock, or for ever. */
+  /** Fires at a deadline on the group's clock, or never. */
   private final class Timer implements Branch.Waiting {
     private final long deadlineMs;
 
@@ -84,19 +84,19 @@ final class BranchWaits {
     }
   }
 
-  /** Waits for whatever it is, and handles what comes meanwhile. */
+  /** Waits for an arbitrary event and returns its outcome. */
   Outcome await(Asking asking, Branch.Waiting waiting) {
     return Objects.requireNonNull(await(asking, "", Void.class, waiting, () -> false));
   }
 
   /**
-   * Waits for one of several things, and handles what comes meanwhile, in the order in which it came.
+   * Waits for an event, and handles signals and updates in arrival order meanwhile.
    *
-   * @param asking makes what the code asks for
-   * @param signal is waited for as well; none if empty
-   * @param type as which that signal will be read
-   * @param enough is looked at before every wait
-   * @return what came that is not handled here; null if there was enough before
+   * @param asking creates the operation
+   * @param signal the name of a signal that also ends the wait, or empty
+   * @param type the type that this signal's payload will be decoded as
+   * @param enough ends the wait if true; evaluated initially and after each handler
+   * @return the outcome that ended the wait, or null if the condition did
    */
   private @Nullable Outcome await(
       Asking asking, String signal, Type type, Branch.Waiting waiting, BooleanSupplier enough) {
@@ -118,7 +118,7 @@ final class BranchWaits {
     return null;
   }
 
-  /** A signal, or what is waited for besides. */
+  /** Waits for a signal or another event, whichever comes first. */
   private final class Either implements Branch.Waiting {
     private final Set<String> signals;
     private final String signal;
@@ -152,7 +152,10 @@ final class BranchWaits {
       return signals.isEmpty() ? null : reception.first(this::takes);
     }
 
-    /** A child's end is read from the store, which has signals of the same batch before the run is told of them. */
+    /**
+     * A child's end is read from the store, which may hold signals of the same batch that the run has not been
+     * notified of yet.
+     */
     private @Nullable InboxEntry before(Outcome came) {
       return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstStored(this::takes) : null;
     }

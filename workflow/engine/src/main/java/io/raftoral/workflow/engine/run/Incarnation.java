@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One life of a run on this node: the threads of its branches, which live and die together.
+ * The threads of a run's branches on this node, from their creation until they are discarded together.
  *
- * <p>It begins passive: its branches take outcomes from their journals. When the first of them acts, the incarnation
- * <em>has acted</em>: it gets its name, an {@code Author} of term and number. It never becomes passive again: it ends with
- * the run, or is discarded and followed by another incarnation.
+ * <p>An incarnation starts passive: its branches read outcomes from their journals. When the first branch becomes
+ * active, the incarnation gets an {@code Author}, which consists of the epoch and its number. It never becomes passive
+ * again: it finishes the run, or is discarded and replaced by another incarnation.
  */
 final class Incarnation {
   private static final Logger LOG = QueuedLog.of(Incarnation.class);
 
-  /** How often a replica that lacks a key looks whether there is one, in milliseconds. */
+  /** How often a replica that lacks an encryption key checks for it. */
   private static final long KEY_CHECK_MS = 5_000;
 
   private final RunHost host;
@@ -42,51 +42,55 @@ final class Incarnation {
   private final RunContext context;
 
   /**
-   * Takes a thread out of workflow code which has lost the right to run. An {@link Error}, so that ordinary handlers let
-   * it pass; code that swallows it gains nothing, because every later operation throws it again and whatever the code
-   * returns is ignored.
+   * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary catch blocks let it
+   * pass. Swallowing it has no effect: every later operation throws it again, and the code's result is ignored.
    */
   static final class ThreadDiscarded extends Error {
     private static final long serialVersionUID = 1L;
 
     ThreadDiscarded(String reason) {
-      super("this replica of the workflow stops here: " + reason, null, false, false);
+      super("this replica of the workflow was discarded: " + reason, null, false, false);
     }
   }
 
   // Guarded by the run's lock.
   private int openSagas;
 
-  /** How many of its effects run, and their fencing token. */
+  /** The number of effects in flight. They share one fencing token. */
   private int runningEffects;
 
   private long token;
   private @Nullable OutcomeOrder order;
 
-  /** Null until it is started. */
+  /** Null until the incarnation is started. */
   private @Nullable Branch main;
 
-  /** All its branches, from the first fork on. Most runs have none. */
+  /** All branches, including the main one. Null until the first fork, since most runs never fork. */
   private @Nullable TreeMap<BranchPath, Branch> forked;
 
   private @Nullable Author author;
 
-  /** Signals that this incarnation has received; the state may not know yet. */
+  /**
+   * The sequence numbers of the signals that this incarnation has received. They may still be in the applied inbox.
+   */
   private Set<Long> claimed = Set.of();
 
-  /** Branches that wait for children, by the children's ids; some may have stopped waiting. */
+  /** The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting. */
   private Map<String, Set<Branch>> waitingForChild = Map.of();
 
-  /** Branches that are about to be forked, and what brings a head up to date that was read since they are expected. */
+  /**
+   * The branches that are about to be forked. Each function updates a head that was read from the store with what has
+   * been applied since the branch was registered here.
+   */
   private Map<BranchPath, UnaryOperator<BranchHead>> coming = Map.of();
 
-  /** Positions that all branches together have passed. */
+  /** The number of positions replayed or produced, summed over all branches. */
   private final AtomicLong passed = new AtomicLong();
 
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
 
-  /** Why this incarnation is dead, or null. Written under the lock; also read without it, to stop early. */
+  /** Why this incarnation was discarded, or null. Written under the lock; also read without it, to stop early. */
   private volatile @Nullable String death;
 
   Incarnation(RunHost host, RunServices services, long number) {
@@ -98,7 +102,7 @@ final class Incarnation {
 
   // -------------------------------------------------------------------------------- any thread
 
-  /** What the workflow's code sees of it, whichever branch it belongs to. */
+  /** The context that workflow code sees, shared by all branches. */
   RunContext context() {
     return context;
   }
@@ -107,7 +111,7 @@ final class Incarnation {
     return host;
   }
 
-  /** Throws if this incarnation is dead. */
+  /** Throws {@link ThreadDiscarded} if this incarnation was discarded. */
   void checkAlive() {
     String why = death;
     if (why != null) {
@@ -115,22 +119,22 @@ final class Incarnation {
     }
   }
 
-  /** Whether it was not discarded. */
+  /** Whether this incarnation has not been discarded. */
   boolean isAlive() {
     return death == null;
   }
 
-  /** How many positions all branches together have passed. */
+  /** The number of positions replayed or produced, summed over all branches. */
   long passed() {
     return passed.get();
   }
 
-  /** A branch has passed a position. */
+  /** Counts a position that a branch has replayed or produced. */
   void passedOne() {
     passed.incrementAndGet();
   }
 
-  /** The workflow's code now holds values with this many more bytes of JSON, or fewer if that is negative. */
+  /** Adjusts the memory estimate by a change, positive or negative, in the JSON size of the workflow's values. */
   void retainsJson(long bytes) {
     grows(Residency.DECODED_FACTOR * bytes);
   }
@@ -146,7 +150,7 @@ final class Incarnation {
     }
   }
 
-  /** A branch begins a saga. If the run is about to be ended, it does not come back. */
+  /** Registers a saga that a branch opens. Does not return if the run is about to be ended by its timeout. */
   void opensSaga(Branch branch) {
     branch.until(
         () -> {
@@ -156,14 +160,14 @@ final class Incarnation {
         });
   }
 
-  /** A branch has ended a saga. */
+  /** Unregisters a saga that has ended. */
   void closesSaga() {
     try (ShortLock _ = host.hold()) {
       openSagas--;
     }
   }
 
-  /** Whether a signal is the caller's: no branch of this incarnation has received it before. */
+  /** Claims a signal for the calling branch. Returns false if a branch of this incarnation has already received it. */
   boolean tryClaim(long sequence) {
     try (ShortLock _ = host.hold()) {
       if (claimed.isEmpty()) {
@@ -173,14 +177,14 @@ final class Incarnation {
     }
   }
 
-  /** Whether no branch of this incarnation has received it. */
+  /** Whether no branch of this incarnation has received the signal. */
   boolean isUnclaimed(long sequence) {
     try (ShortLock _ = host.hold()) {
       return !claimed.contains(sequence);
     }
   }
 
-  /** Not the workflow's doing, whose failures are results: this replica is of no use any more. */
+  /** Blocks the replica after an engine failure. Failures of workflow code are results and do not come here. */
   void failed(Throwable unexpected) {
     LOG.error("the engine failed while it ran {} on node {}", host.info(), services.config().node(), unexpected);
     try (ShortLock _ = host.hold()) {
@@ -192,19 +196,24 @@ final class Incarnation {
     }
   }
 
-  /** A value of the run cannot be read here, or not be stored: the replica is built again as soon as {@code again} succeeds. */
+  /**
+   * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once {@code again} succeeds.
+   */
   void lacksKey(PayloadException why, Supplier<?> again) {
     try (ShortLock _ = host.hold()) {
       if (!mayBeBlocked()) {
         return;
       }
-      String message = why.getMessage() + "; the workflow goes on here when that is mended";
+      String message = why.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
     lookForKey(again);
   }
 
-  /** Whether anybody needs this replica, which cannot go on. The shadow of a run that is over just ends. Needs the lock. */
+  /**
+   * Returns whether this incarnation is still needed, and so should be reported as blocked. The shadow of a finished
+   * run is discarded instead. Requires the lock.
+   */
   private boolean mayBeBlocked() {
     if (host.isCurrent(this) && host.isOver()) {
       host.removed();
@@ -229,8 +238,9 @@ final class Incarnation {
   }
 
   /**
-   * Reads where branches stand that are about to be {@linkplain #fork forked}. Without the run's lock: a thread that reads may have to
-   * wait for the store and then for a carrier, and the apply thread would wait with it.
+   * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The read happens outside
+   * the run's lock: a reader may have to wait for the store and then for a carrier thread, which would stall the apply
+   * thread.
    */
   List<BranchHead> expect(List<BranchPath> paths) {
     try (ShortLock _ = host.hold()) {
@@ -243,7 +253,7 @@ final class Incarnation {
     return paths.stream().map(path -> services.reader().branch(host.info(), path)).toList();
   }
 
-  /** A proposal was refused; called on the driver's thread. */
+  /** Handles the refusal of a proposal. Called on the driver's thread. */
   void refused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
       if (branch.journal().refused(proposal, reason, death == null)) {
@@ -257,7 +267,7 @@ final class Incarnation {
     }
   }
 
-  /** Sends a proposal again that was refused for want of capacity. */
+  /** Resends a refused proposal after its backoff. */
   void resend(Branch branch, BranchJournal.Proposal proposal) {
     try (ShortLock _ = host.hold()) {
       if (death == null) {
@@ -267,7 +277,7 @@ final class Incarnation {
     }
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock: its life
+  // -------------------------------------------------------------------------------- under the run's lock
 
   /** Starts the main branch. */
   void start() {
@@ -275,7 +285,7 @@ final class Incarnation {
     main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
   }
 
-  /** Begins a branch that is {@linkplain #expect expected}. */
+  /** Creates a branch that was {@linkplain #expect registered} before. */
   Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
     grows(Residency.BRANCH_BYTES);
     checkAlive();
@@ -289,14 +299,14 @@ final class Incarnation {
     return branch;
   }
 
-  /** Outcomes were applied to a branch that has not begun here, or is forgotten. */
+  /** Called when outcomes have been applied to a branch that has not been created here, or has been removed. */
   void advancedUnseen(BranchPath path, BranchHead head) {
     if (coming.containsKey(path)) {
       coming.put(path, read -> read.next() > head.next() ? read : head);
     }
   }
 
-  /** Likewise an intent. */
+  /** Called when an intent has been applied to a branch that has not been created here, or has been removed. */
   void intentHeldUnseen(BranchPath path, Author by, long position) {
     UnaryOperator<BranchHead> before = coming.get(path);
     if (before != null) {
@@ -304,7 +314,7 @@ final class Incarnation {
     }
   }
 
-  /** Branches that are over and joined need not be kept. */
+  /** Removes a joined branch if it has finished and has no proposals in flight. */
   void forget(Branch branch) {
     if (forked != null && branch.isFinished() && branch.journal().resolved()) {
       forked.remove(branch.path());
@@ -312,7 +322,7 @@ final class Incarnation {
     }
   }
 
-  /** In which order its outcomes were produced. A passive one has none. */
+  /** The order of this incarnation's outcomes. Created on first use, since a passive incarnation needs none. */
   OutcomeOrder order() {
     OutcomeOrder present = order;
     if (present == null) {
@@ -322,7 +332,7 @@ final class Incarnation {
     return present;
   }
 
-  /** The name under which this incarnation acts; it has one from now on. */
+  /** Marks this incarnation as active, if it is not yet, and returns its author. */
   Author startActing() {
     Author name = author;
     if (name == null) {
@@ -332,7 +342,7 @@ final class Incarnation {
     return name;
   }
 
-  /** Whether this incarnation has done anything in an activation. */
+  /** Whether any branch has become active. */
   boolean hasActed() {
     return author != null;
   }
@@ -341,17 +351,17 @@ final class Incarnation {
     return other.equals(author);
   }
 
-  /** A branch that has begun and is not forgotten, null if there is none. */
+  /** The branch at {@code path}, or null if it has not been created or has been removed. */
   @Nullable Branch branch(BranchPath path) {
     return forked != null ? forked.get(path) : path.equals(BranchPath.MAIN) ? main : null;
   }
 
-  /** Its branches, the main one first; some may be over. */
+  /** The branches, starting with the main one. Some may have finished. */
   Collection<Branch> branches() {
     return forked != null ? forked.values() : main == null ? List.of() : List.of(main);
   }
 
-  /** A branch is about to wait for a child. */
+  /** Registers a branch to be woken when the child ends. */
   void waitsFor(String child, Branch branch) {
     if (waitingForChild.isEmpty()) {
       waitingForChild = new HashMap<>();
@@ -359,7 +369,7 @@ final class Incarnation {
     waitingForChild.computeIfAbsent(child, any -> new LinkedHashSet<>()).add(branch);
   }
 
-  /** A child has ended: wakes who waits for it. */
+  /** Wakes the branches that wait for a child that has ended. */
   void childOver(String child) {
     Set<Branch> waiting = waitingForChild.isEmpty() ? null : waitingForChild.remove(child);
     if (waiting != null) {
@@ -367,14 +377,14 @@ final class Incarnation {
     }
   }
 
-  /** The run or some of its branches are to end: their effects in flight are interrupted, and every thread looks up. */
+  /** Called when the run or some of its branches are cancelled. Interrupts their effects and wakes all threads. */
   void cancelRequested() {
     host.somethingChanged();
     branches().forEach(branch -> branch.effects().cancel());
     wakeUp();
   }
 
-  /** Own outcomes of these positions were applied; {@code branch} is null if it is forgotten. */
+  /** Called when this incarnation's outcomes have been applied. {@code branch} is null if it has been removed. */
   void confirmed(@Nullable Branch branch, long first, long last) {
     if (branch != null) {
       branch.confirmed(first, last);
@@ -382,7 +392,7 @@ final class Incarnation {
     }
   }
 
-  /** What began at {@code position} was applied, accepted or not. */
+  /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
   void applied(BranchPath path, long position) {
     Branch branch = branch(path);
     if (branch != null) {
@@ -390,7 +400,7 @@ final class Incarnation {
     }
   }
 
-  /** The state was replaced by a snapshot. */
+  /** Reloads the branch heads after the state was replaced by a snapshot. */
   void restored() {
     branches().forEach(branch -> branch.journal().replaced(host.head(branch.path())));
     for (BranchPath path : List.copyOf(coming.keySet())) {
@@ -400,19 +410,19 @@ final class Incarnation {
     wakeUp();
   }
 
-  /** Wakes every thread that waits for something to change. */
+  /** Wakes all parked threads. */
   void wakeUp() {
     branches().forEach(Branch::wakeUp);
   }
 
-  /** The lease ended, or leadership is handed over, while an effect of this incarnation ran. */
+  /** Called when the lease ends, or leadership is transferred, while an effect of this incarnation is running. */
   void mandateLost() {
     if (host.isCurrent(this)) {
       host.discardAndRebuild("the lease ended while an effect ran");
     }
   }
 
-  /** Ends this incarnation: its threads unwind at their next operation, effects in flight are interrupted. */
+  /** Discards this incarnation. Its threads unwind at their next operation, and effects in flight are interrupted. */
   void die(String why) {
     if (death == null) {
       death = why;
@@ -420,7 +430,7 @@ final class Incarnation {
     }
   }
 
-  /** Ends this incarnation because the node goes down. */
+  /** Discards this incarnation because the node is stopping. */
   void stop(boolean abandon) {
     if (abandon) {
       branches().forEach(Branch::abandon);
@@ -429,8 +439,9 @@ final class Incarnation {
   }
 
   /**
-   * An effect begins. Returns its fencing token: that of those which still run, or else {@code newest}. They reach their target in any
-   * order, which would refuse the older token of an owner that has not changed.
+   * Registers a starting effect and returns its fencing token: that of the effects in flight, or {@code newest} if
+   * there are none. Concurrent effects reach their target in any order, so with different tokens the target could
+   * reject the older one although the owner has not changed.
    */
   long effectBegins(long newest) {
     if (runningEffects++ == 0) {
@@ -439,42 +450,44 @@ final class Incarnation {
     return token;
   }
 
-  /** No branch waits for an effect any more that has begun. */
+  /** Unregisters a started effect once its branch no longer waits for it. */
   void effectEnds() {
     runningEffects--;
   }
 
-  /** How many sagas its branches have begun and not ended. */
+  /** The number of open sagas in all branches. */
   int openSagas() {
     return openSagas;
   }
 
-  /** Whether all it has done is in the journal, and nothing of it is under way. */
+  /** Whether every outcome is confirmed and no proposal is in flight. */
   boolean allConfirmed() {
     return (order == null || order.allConfirmed()) && resolved();
   }
 
-  /** Whether it is known of every proposal what became of it. */
+  /** Whether every proposal has been applied or refused. */
   boolean resolved() {
     return branches().stream().allMatch(branch -> branch.journal().resolved());
   }
 
-  /** Whether an effect that runs at most once is under way, its outcome included. */
+  /** Whether an at-most-once effect is running, or its outcome is still in flight. */
   boolean owesOutcome() {
     return branches().stream().anyMatch(branch -> branch.effects().owesOutcome());
   }
 
-  /** Whether an effect of it would be lost or repeated if another process went on from the journals as they are. */
+  /** Whether an effect would be lost or repeated if another process resumed the run from the current journals. */
   boolean hasEffectUnderWay() {
     return branches().stream().anyMatch(branch -> branch.effects().isUnderWay());
   }
 
-  /** Whether no thread has anything left to read. Threads mostly get there in the order of their paths, so the last is asked first. */
+  /**
+   * Whether no thread has entries left to read. Threads usually catch up in path order, so the last is checked first.
+   */
   boolean isThrough() {
     return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isThrough);
   }
 
-  /** Whether all that its threads do is wait for something to come. */
+  /** Whether every unfinished branch is waiting for an external event. */
   boolean isIdle() {
     return branches().stream().allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
   }

@@ -10,21 +10,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Calls interceptors around the application's code. Only the code has a say in what it comes to: on the next node the same
- * interceptor may fail, or be missing, and replicas have to agree.
+ * Calls interceptors around application code. Interceptors cannot change the code's result, because replicas must
+ * agree and the same interceptor may fail or be missing on another node.
  */
 final class Interception {
   private static final Logger LOG = QueuedLog.of(Interception.class);
 
   private Interception() {}
 
-  /** An interceptor that is to be called around code. */
+  /** Invokes the appropriate method of an interceptor around {@code code}. */
   @FunctionalInterface
   private interface Around<T extends @Nullable Object> {
     void call(WorkflowInterceptor interceptor, Callable<T> code) throws Exception;
   }
 
-  /** Runs the code of a thread of a workflow. */
+  /** Runs the code of a branch inside the interceptors. */
   static <T extends @Nullable Object> T run(RunContext context, Callable<? extends T> code) throws Exception {
     if (context.services().config().interceptors().isEmpty()) {
       return code.call();
@@ -48,15 +48,15 @@ final class Interception {
     }
   }
 
-  /** Runs the body of a side effect. */
+  /** Runs the body of a side effect inside the interceptors. */
   static <T extends @Nullable Object> T effect(RunServices services, EffectContext effect, Callable<T> body) throws Exception {
     return around(services, body, (each, next) -> each.effect(effect, next), true);
   }
 
   /**
-   * Runs code inside interceptors.
+   * Runs code inside the interceptors, the first of which is outermost.
    *
-   * @param mayPrevent whether an interceptor that throws keeps the code from being run
+   * @param mayPrevent whether an interceptor can prevent the code from running by throwing first
    */
   private static <T extends @Nullable Object> T around(
       RunServices services, Callable<T> code, Around<T> call, boolean mayPrevent) throws Exception {
@@ -68,7 +68,7 @@ final class Interception {
     return next.call();
   }
 
-  /** Code that is run once, and what came of it. */
+  /** Runs code at most once, and remembers its result or exception. */
   private static final class Once<T extends @Nullable Object> implements Callable<T> {
     private final Callable<T> code;
     private boolean called;
@@ -82,7 +82,7 @@ final class Interception {
     @Override
     public T call() throws Exception {
       if (called) {
-        throw new IllegalStateException("an interceptor has called the same code twice");
+        throw new IllegalStateException("an interceptor must not call the wrapped code twice");
       }
       called = true;
       try {
@@ -104,7 +104,7 @@ final class Interception {
           throw failed;
         }
         if (failed != thrown) {
-          LOG.warn("interceptor {} has failed; what it wraps counts all the same", interceptor, services.discreet(failed));
+          LOG.warn("interceptor {} failed; the result of the wrapped code is not affected", interceptor, services.discreet(failed));
         }
       }
       if (!called) {
@@ -122,7 +122,7 @@ final class Interception {
     throw (E) thrown;
   }
 
-  /** A thread of a run, as interceptors see it. */
+  /** The view of a branch that interceptors receive. */
   private record RunThread(RunContext context, Branch own) implements InterceptedRun {
     @Override
     public String workflowId() {

@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Threads of shadows that have something to read in their journals. They are woken together, some times a second, and not for each
- * outcome: waking a thread costs more than what it then does. The more they are, the less often: each of many workflows takes fewer
- * steps in a given time.
+ * Batches the wakeups of shadow threads that have new journal entries. They are woken together a few times per second
+ * rather than for each outcome, because a wakeup costs more than replaying an outcome. The delay grows with the number
+ * of threads: the more workflows there are, the fewer steps each takes in a given time.
  */
 final class Laggards {
-  /** For so many threads that were woken together, the next ones lag by as much more as a few do. */
+  /** The delay grows by one base delay for every this many threads in the previous batch. */
   private static final int THREADS_PER_LAG = 100;
 
-  /** How many times as long as a few they lag at most. What they have yet to read is kept in memory meanwhile. */
+  /** The maximum delay, as a multiple of the base delay. Unread entries stay in memory during the delay. */
   private static final int MAX_LAGS = 8;
 
   private final EngineRuntime runtime;
@@ -28,12 +28,12 @@ final class Laggards {
     this.lagMs = lagMs;
   }
 
-  /** Whether shadows may lag behind. */
+  /** Whether wakeups may be deferred. */
   boolean allowed() {
     return lagMs > 0;
   }
 
-  /** Has a thread woken soon. */
+  /** Adds a branch to the next batch of wakeups. */
   void add(Branch branch) {
     boolean first;
     long lags;

@@ -19,18 +19,18 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What workflow code asks for at a position, as far as it is deterministic: every replica has to ask for the same, or
- * it has diverged.
+ * The deterministic part of a call that workflow code makes at a journal position. A replica that requests a different
+ * operation than the recorded one has diverged.
  */
 sealed interface Operation {
 
-  /** How much of a value is shown in a report, in characters. */
+  /** The maximum length of a value in a divergence report. */
   int SHOWN_CHARS = 200;
 
-  /** How long the id of a change is that is proposed, in characters. */
+  /** The maximum length of the name from which a suggested change ID is built, in characters. */
   int MAX_ID = 64;
 
-  /** Whether {@code recorded} is an outcome of this very operation. */
+  /** Whether {@code recorded} is a possible outcome of this operation. */
   default boolean matches(Outcome recorded) {
     if (recorded instanceof Outcome.LimitReached) {
       return !(this instanceof End || this instanceof BranchEnd);
@@ -70,12 +70,12 @@ sealed interface Operation {
       case DrawUuid d -> recorded instanceof Outcome.UuidDrawn;
       case End e ->
           recorded instanceof Outcome.Ended r
-              // That its time was over says how it ends, whatever its code returns.
+              // A timeout determines the run's end, whatever the code returns.
               && (r.status() == RunStatus.TIMED_OUT
                   || r.status() == e.end.status()
                       && sameEnd(e.end.result(), r.result())
                       && r.handsOnChildren() == e.end.handsOnChildren()
-                  // Where it was active, that was too early.
+                  // The active node failed the run because not all members supported handing over children yet.
                   || e.end.handsOnChildren() && r.status() == RunStatus.FAILED);
     };
   }
@@ -85,14 +85,17 @@ sealed interface Operation {
   }
 
   /**
-   * Whether a request to end may take its place: it waits, or begins something that would have to be waited for. Not so for {@link
-   * Joining}: the branches learn of the request, and the forker by what becomes of them.
+   * Whether a cancellation may be delivered instead of this operation's outcome. That applies to operations that wait,
+   * or start something that must be awaited. {@link Joining} is an exception: the cancellation is delivered to the
+   * forked branches, and the parent sees their results.
    */
   default boolean isCancellable() {
     return this instanceof Effect || this instanceof Wait || this instanceof Fork || this instanceof StartChild;
   }
 
-  /** Results are compared by value, failures by type: messages may hold what differs harmlessly, such as an address. */
+  /**
+   * Compares values by content, but failures only by type: messages may differ harmlessly, for example in an address.
+   */
   private static boolean sameEnd(Result mine, Result theirs) {
     return mine instanceof Result.Failure m && theirs instanceof Result.Failure t
         ? m.type().equals(t.type())
@@ -100,10 +103,10 @@ sealed interface Operation {
   }
 
   /**
-   * Says where the code did something else than was recorded, and how to let the run go on.
+   * Builds the report for an operation that does not match the recorded outcome, with advice on how to resume the run.
    *
-   * @param isTaken whether the code has asked for a change of this id before
-   * @param values how values are shown, of which the cluster keeps the report
+   * @param isTaken whether the code has already used a change ID
+   * @param values formats or redacts values, since the report is stored in the cluster
    */
   default RunProblem divergence(JournalEntry recorded, Predicate<String> isTaken, UnaryOperator<String> values) {
     String expected = shown(recorded.outcome(), values);
@@ -116,8 +119,9 @@ sealed interface Operation {
   }
 
   /**
-   * Says that an effect was called with something else than here: its outcome counts all the same, but if this node had acted, the
-   * world would have seen something else. Null if there is no difference, as far as JSON would keep it.
+   * Builds the report for an effect whose arguments differ from the recorded call. The recorded outcome is still
+   * valid, but this node would have made a different external call. Returns null if the arguments do not differ in
+   * anything that JSON preserves.
    */
   default @Nullable RunProblem otherArguments(JournalEntry recorded, UnaryOperator<String> values) {
     String argument =
@@ -129,10 +133,11 @@ sealed interface Operation {
     }
     String line = ApplicationFrames.line();
     String message =
-        "the replica diverged at position " + recorded.position() + ": " + argument + " is not what the node had that ran the effect, at "
+        "the replica diverged at position " + recorded.position() + ": " + argument
+            + " differs from the recorded call, at "
             + (line.isEmpty() ? "an unknown line" : line)
-            + "; the code, or what it is given, is not the same on every node, as it has to be. What a side effect needs of its own node it"
-            + " has to find itself";
+            + "; the workflow code and its inputs must be the same on every node."
+            + " Read node-specific configuration inside the side effect";
     return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), shown(recorded.outcome(), values), shown(values), line, List.of());
   }
 
@@ -146,7 +151,7 @@ sealed interface Operation {
         + "\")) { what is new } else { what was there before }. Otherwise the code does not do the same on every node, as it has to";
   }
 
-  /** An id by which people recognise what has changed, and that is still free. */
+  /** Suggests an unused change ID that is derived from the operation's name. */
   private String changeId(JournalEntry recorded, Predicate<String> isTaken) {
     String subject = subject().isEmpty() ? recorded.outcome().name() : subject();
     String name = Texts.start(subject, MAX_ID).replaceAll("[^\\p{L}\\p{N}._]+", "-").replaceAll("^-+|-+$", "");
@@ -158,12 +163,12 @@ sealed interface Operation {
     return free;
   }
 
-  /** Whether it may take its time, so that people want to know of it while it does. */
+  /** Whether the operation may take long, so that operators should see it while it is in progress. */
   default boolean lasts() {
     return this instanceof Effect || this instanceof Wait || this instanceof Joining || this instanceof Compute;
   }
 
-  /** The name of what it is about, empty if it has none. */
+  /** The name of the variable, effect, signal or other target of the operation; empty if it has none. */
   private String subject() {
     return switch (this) {
       case Assign a -> a.variable;
@@ -176,12 +181,12 @@ sealed interface Operation {
     };
   }
 
-  /** What to say of this operation to its own code. */
+  /** Describes this operation for the workflow's own code, without redacting values. */
   default String shown() {
     return shown(UnaryOperator.identity());
   }
 
-  /** What to say of this operation in a report. */
+  /** Describes this operation for a report. */
   default String shown(UnaryOperator<String> values) {
     return switch (this) {
       case Assign a -> "assign " + a.variable + " = " + shown(a.json, values);
@@ -202,7 +207,7 @@ sealed interface Operation {
     };
   }
 
-  /** What to say of a recorded outcome. */
+  /** Describes a recorded outcome for a report. */
   static String shown(Outcome outcome, UnaryOperator<String> values) {
     return switch (outcome) {
       case Outcome.Assigned a -> shown("assign " + a.variable() + " =", a.result(), values);
@@ -239,7 +244,7 @@ sealed interface Operation {
     return values.apply(Texts.cut(Payloads.text(json), SHOWN_CHARS));
   }
 
-  /** Assigning a replicated variable. */
+  /** Assigns a replicated variable. */
   record Assign(String variable, byte[] json) implements Operation {
     @Override
     public boolean equals(@Nullable Object other) {
@@ -252,32 +257,29 @@ sealed interface Operation {
     }
   }
 
-  /**
-   * When something began, and when it is to be over at the latest, {@code RunHead.NEVER} without a limit. On the group's
-   * clock.
-   */
+  /** A start time and a deadline, on the group's clock. The deadline is {@code RunHead.NEVER} if there is no limit. */
   record Span(long sinceMs, long untilMs) {
-    /** Of something that may take so long. */
+    /** Creates a span that lasts {@code limitMs}, saturating on overflow. */
     static Span of(long sinceMs, long limitMs) {
       return new Span(sinceMs, limitMs > RunHead.NEVER - sinceMs ? RunHead.NEVER : sinceMs + limitMs);
     }
   }
 
   /**
-   * The attempts of a side effect that have failed.
+   * The failed attempts of a side effect.
    *
-   * @param attempts how many
-   * @param sinceMs when the first of them began
-   * @param error of the last one
+   * @param attempts the number of failed attempts
+   * @param sinceMs when the first attempt started
+   * @param error the error of the last attempt
    */
   record Failing(int attempts, long sinceMs, String error) {}
 
   /**
    * One attempt of a side effect.
    *
-   * @param signals names of signals and updates that may be handled while it runs
-   * @param failing the attempts before it, null if it is the first
-   * @param arguments with what it is called, null if that is not compared
+   * @param signals the names of the signals and updates that may be handled while it runs
+   * @param failing the earlier attempts, or null if this is the first
+   * @param arguments the fingerprints of its arguments, or null if they are not compared
    */
   record Effect(
       String name, int attempt, Set<String> signals, Span span, @Nullable Failing failing, @Nullable ArgumentPrints arguments)
@@ -287,19 +289,19 @@ sealed interface Operation {
     }
   }
 
-  /** A computation that may not be repeated. */
+  /** A computation whose result is recorded, so that replay does not repeat it. */
   record Compute(String name) implements Operation {}
 
-  /** Setting a timer. */
+  /** Sets a timer. */
   record SetTimer(long durationMs) implements Operation {}
 
-  /** What code waits for. */
+  /** What a {@link Wait} is waiting for. */
   enum Purpose {
     TIMER("sleep"),
     CONDITION("await"),
     SIGNAL("receive signal "),
     CHILD("result of child "),
-    /** A failed effect is to be tried again. */
+    /** The backoff before a failed effect is retried. */
     RETRY("back-off of effect ");
 
     private final String shown;
@@ -314,12 +316,12 @@ sealed interface Operation {
   }
 
   /**
-   * Waiting for one of several things.
+   * Waits for a timer, a signal or a child.
    *
-   * @param name of the signal, child or effect; empty for other purposes
-   * @param signals names of signals and updates that may end it
-   * @param span has an end if a timer that was set may end it
-   * @param failing of an effect that is to be tried again, otherwise null
+   * @param name the name of the signal, child or effect; empty for other purposes
+   * @param signals the names of the signals and updates that may end the wait
+   * @param span has a deadline if a timer may end the wait
+   * @param failing the failed attempts of the effect that is to be retried, otherwise null
    */
   record Wait(Purpose purpose, String name, Set<String> signals, Span span, @Nullable Failing failing) implements Operation {
     private boolean ends(Outcome recorded) {
@@ -331,37 +333,37 @@ sealed interface Operation {
     }
   }
 
-  /** Looking for a signal. */
+  /** Checks for a signal without waiting. */
   record Poll(String signal) implements Operation {}
 
-  /** What the code makes of an update. */
+  /** Responds to an update. */
   record Answer(String requestId, Result result) implements Operation {}
 
-  /** Forking branches. */
+  /** Forks branches. */
   record Fork(Outcome.Join join, int children) implements Operation {}
 
   /**
-   * Waiting for what was forked last.
+   * Waits for the branches of the latest fork.
    *
-   * @param signals names of signals and updates that may be handled before
+   * @param signals the names of the signals and updates that may be handled meanwhile
    */
   record Joining(Set<String> signals, long sinceMs) implements Operation {}
 
-  /** The end of a branch. */
+  /** Ends a branch. */
   record BranchEnd(Result result) implements Operation {}
 
-  /** Starting a child. */
+  /** Starts a child workflow. */
   record StartChild(ChildStart start) implements Operation {}
 
-  /** Asking which code the run has. */
+  /** Looks up or records which version of a code change the run uses. */
   record MarkVersion(String changeId) implements Operation {}
 
-  /** Reading the clock. */
+  /** Reads the clock. */
   record ReadTime() implements Operation {}
 
-  /** Drawing a random UUID. */
+  /** Generates a random UUID. */
   record DrawUuid() implements Operation {}
 
-  /** The end of the run. */
+  /** Ends the run. */
   record End(Outcome.Ended end) implements Operation {}
 }

@@ -5,27 +5,28 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * In which order the outcomes of all branches of one incarnation were produced, as far as the rule Output commit needs
- * to know: the oldest one that is not confirmed, and who waits for all before a moment. Guarded by the run's lock.
+ * Orders the unconfirmed outcomes of all branches of one incarnation, for the rule <b>Output commit</b>. It tracks
+ * each branch's oldest unconfirmed outcome, and the branches that wait for all earlier outcomes to be confirmed.
+ * Guarded by the run's lock.
  */
 final class OutcomeOrder {
-  /** Stands for "nothing". */
+  /** Indicates the absence of a sequence number. */
   static final long NONE = 0;
 
   private long last = NONE;
 
-  /** Branches with unconfirmed outcomes, by the number of the oldest. */
+  /** The branches with unconfirmed outcomes, by the sequence number of their oldest one. */
   private final TreeMap<Long, Branch> unconfirmed = new TreeMap<>();
 
-  /** Who waits, by the number of the moment. */
+  /** The waiting branches, by the sequence number at which they started to wait. */
   private final TreeMap<Long, Branch> waiting = new TreeMap<>();
 
-  /** The number of this moment; unique. */
+  /** Allocates the next sequence number. */
   long next() {
     return ++last;
   }
 
-  /** The oldest unconfirmed outcome of {@code branch} is no longer {@code before}, but {@code now}. */
+  /** Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be {@link #NONE}. */
   void changed(Branch branch, long before, long now) {
     if (before != NONE) {
       unconfirmed.remove(before);
@@ -35,17 +36,18 @@ final class OutcomeOrder {
     }
   }
 
-  /** Whether every outcome is confirmed that was produced before {@code moment}. */
+  /** Whether every outcome with a lower sequence number is confirmed. */
   private boolean committedBefore(long moment) {
     return unconfirmed.isEmpty() || unconfirmed.firstKey() > moment;
   }
 
-  /** Whether nothing is unconfirmed. */
   boolean allConfirmed() {
     return unconfirmed.isEmpty();
   }
 
-  /** Whether every outcome is confirmed that was produced before {@code moment}; if not, {@code branch} waits for that. */
+  /**
+   * Returns whether every outcome with a lower sequence number is confirmed. If not, registers the branch as waiting.
+   */
   boolean committedBefore(long moment, Branch branch) {
     boolean committed = committedBefore(moment);
     if (!committed) {
@@ -54,7 +56,7 @@ final class OutcomeOrder {
     return committed;
   }
 
-  /** Those who need not wait any more. */
+  /** Removes and returns the waiting branches whose earlier outcomes are all confirmed. */
   List<Branch> released() {
     if (waiting.isEmpty()) {
       return List.of();

@@ -8,15 +8,23 @@ import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** With what a side effect is called, as the journal keeps it for people. Whatever is wrong with it, the effect runs all the same. */
+/**
+ * The input of a side effect, recorded in the journal for operators. The effect runs even if it cannot be recorded.
+ */
 record RecordedInput(@Nullable Object value) {
-  /** How many bytes of it are kept. */
+  /** The maximum size of the recorded JSON. */
   static final int MAX_BYTES = 4 << 10;
 
-  /** How many characters of a value are kept that is too long: each takes up to three bytes, or two where JSON needs a backslash. */
+  /**
+   * The length to which an oversized value is truncated. A character takes up to three bytes, or two if JSON escapes
+   * it with a backslash.
+   */
   private static final int CUT_CHARS = MAX_BYTES / 3 - 50;
 
-  /** JSON of it; a text with its beginning if it is too long, and one that says why if it cannot be written. */
+  /**
+   * Encodes the input as JSON. An oversized input becomes a string with its prefix, and one that cannot be encoded
+   * becomes a string with the reason.
+   */
   byte[] json(RunContext context, String effect) {
     if (context.services().capabilities().format() < Format.THIRD) {
       return EffectDone.NO_INPUT;
@@ -32,7 +40,7 @@ record RecordedInput(@Nullable Object value) {
 
   private static byte[] text(RunContext context, String text) {
     byte[] json = context.payloads().encode("the input of an effect", String.class, Texts.storable(text));
-    // Characters that JSON writes with six.
+    // Control characters take six bytes each in JSON, so the truncated string can still be too long.
     return json.length <= MAX_BYTES ? json : "\"too long to be recorded\"".getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -22,12 +22,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The code that a run needs, if this node has it. Runs it on the main branch, and ends the run with what it comes to. */
+/** The workflow code of a run, if this node has it. Executes it on the main branch and records the run's result. */
 final class RunCode {
   private final RunServices services;
   private final RunInfo info;
 
-  /** Null if it is not registered here. */
+  /** Null if the type is not registered on this node. */
   private final @Nullable WorkflowType<?, ?> type;
 
   /** A large input, until the first incarnation takes it. Later ones read it from the store. */
@@ -42,14 +42,14 @@ final class RunCode {
 
   private static final String TOO_EARLY = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
 
-  /** Takes a thread out of workflow code that wants to go on as a new run. An error, so that ordinary handlers let it pass. */
+  /** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
   static final class ContinueAsNew extends Error {
     private static final long serialVersionUID = 1L;
 
-    /** The new run's, as JSON. */
+    /** The new run's input, as JSON. */
     private final transient byte[] input;
 
-    /** Whether it takes over this one's children. */
+    /** Whether the new run takes over this run's children. */
     private final boolean children;
 
     ContinueAsNew(byte[] input, boolean children) {
@@ -59,7 +59,7 @@ final class RunCode {
     }
   }
 
-  /** What to say if this node cannot run it, null if it can. */
+  /** Returns an error message if the type is not registered on this node, otherwise null. */
   @Nullable String missing() {
     return type != null
         ? null
@@ -67,30 +67,33 @@ final class RunCode {
             + services.config().node() + "; restart the node with a release that has it";
   }
 
-  /** A hash of it, by which nodes know whether they run the same release. */
+  /** A hash of the code, by which nodes detect whether they run the same release. */
   int print() {
     return type == null ? 0 : CodePrint.of(type.code());
   }
 
-  /** Whether nodes may lack it: others act for the run, and this one keeps its journal. */
+  /**
+   * Whether this node may lack the code without being blocked: other nodes own the run, and it only stores the
+   * journal.
+   */
   boolean mayBeMissing() {
     return info.ownerSlot() != info.slot();
   }
 
-  /** The run does not begin now, so its input must not stay in memory. */
+  /** Releases the large input, which must not stay in memory if the run does not start now. */
   void dropInput() {
     firstInput = null;
   }
 
-  /** Whether it runs where this node is not active. */
+  /** The type's standby mode, which determines whether passive nodes run a shadow. */
   Standby standby() {
     return type == null ? Standby.HOT : type.standby();
   }
 
   /**
-   * Runs it from the beginning to the end, on the main branch's thread.
+   * Executes the workflow from start to end, on the main branch's thread.
    *
-   * @param timedOut whether the run's time was over before it came to its end
+   * @param timedOut whether the run timed out before its code finished
    */
   void run(RunContext context, BooleanSupplier timedOut) {
     if (type == null) {
@@ -121,7 +124,7 @@ final class RunCode {
     return branch.withKeys(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
   }
 
-  /** Whatever the code throws is its result. */
+  /** Executes the workflow code. Anything that it throws becomes the run's result. */
   @SuppressWarnings({"unchecked", "NullAway"}) // decode returns what the class says, or null for a type without input
   private <I, O extends @Nullable Object> Outcome.Ended run(WorkflowType<I, O> known, RunContext context) {
     try {
@@ -147,7 +150,7 @@ final class RunCode {
       RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
       return new Outcome.Ended(status, Result.Failure.of(cancelled));
     } catch (Throwable thrown) {
-      // Errors and stack overflows too: a workflow that misbehaves fails, and nothing else does.
+      // Includes errors such as stack overflows: a misbehaving workflow must fail only itself.
       return Outcome.Ended.of(Result.Failure.of(thrown));
     }
   }
@@ -177,17 +180,17 @@ final class RunCode {
     return stored.input();
   }
 
-  /** The end of a run whose time was over before. */
+  /** Builds the end of a run that timed out before its code finished. */
   private static Outcome.Ended late(Result came) {
     Result.Failure late = Result.Failure.of(new TimeoutException(Outcome.Ended.LATE));
-    // What its code has thrown then, and what it could not undo.
+    // Keep what the code threw, including failed compensations, as the cause.
     Result.Failure cause = came instanceof Result.Failure failure ? failure : null;
     return new Outcome.Ended(
         RunStatus.TIMED_OUT,
         new Result.Failure(late.type(), late.message(), late.supertypes(), new Result.Origin(List.of(), cause, List.of())));
   }
 
-  /** An end as the journal has it; a failure is logged here, where the run is active. */
+  /** Converts an end to its stored form, and logs it if it is a failure. Called only on the active node. */
   private Outcome.Ended kept(Outcome.Ended end) {
     if (!(end.result() instanceof Result.Failure failure)) {
       return end;
@@ -198,7 +201,10 @@ final class RunCode {
     return new Outcome.Ended(end.status(), failure.keptIn(info.format()));
   }
 
-  /** The newest version that every member has, if it takes the input: so old versions run out by themselves. */
+  /**
+   * Chooses the next run's version: the newest that every member has, if it can decode the input. Old versions thus
+   * drain without intervention.
+   */
   private int nextVersion(Result.Value input) {
     WorkflowType<?, ?> newest = services.capabilities().startable(info.type());
     if (newest == null) {
@@ -213,7 +219,9 @@ final class RunCode {
     }
   }
 
-  /** As what the input of the run that follows this one is written: as it is declared, if it is such a value. */
+  /**
+   * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
+   */
   Type nextInputType(@Nullable Object input) {
     if (input == null) {
       return Void.class;

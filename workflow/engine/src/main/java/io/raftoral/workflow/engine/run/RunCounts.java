@@ -5,9 +5,11 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the side effects of a run have counted. The sums follow from its journal, and from those with which it began. */
+/**
+ * The counters that a run's side effects increment. The totals are derived from the journal and the initial values.
+ */
 final class RunCounts {
-  /** In the order of names. */
+  /** Sorted by name. */
   private volatile Map<String, Long> sums;
 
   RunCounts(Map<String, Long> before) {
@@ -20,7 +22,7 @@ final class RunCounts {
     return Collections.unmodifiableMap(sum);
   }
 
-  /** An attempt is over. */
+  /** Adds the counts of a finished attempt. */
   synchronized void add(Map<String, Long> counted) {
     if (!counted.isEmpty()) {
       sums = sum(sums, counted);
@@ -31,11 +33,11 @@ final class RunCounts {
     return sums;
   }
 
-  /** Of an attempt that is under way, on the node that runs it. */
+  /** The counters of an attempt in flight, on the node that runs it. */
   final class OfAttempt implements EffectCounts {
     private volatile Map<String, Long> own = Map.of();
 
-    /** What it has counted itself. */
+    /** The amounts that this attempt has added. */
     Map<String, Long> own() {
       return own;
     }

@@ -8,20 +8,22 @@ import io.raftoral.workflow.wire.Format;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limit of a run's time: the active node ends the run when it is over. One that has a saga open is cancelled instead, and
- * has {@link #UNDO_MS} more to undo what it has done.
+ * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an open saga: then it is
+ * cancelled and gets {@link #UNDO_MS} to compensate.
  *
- * <p>Whether a saga is open is known by the run's threads alone, when they have gone through the journal. Once it was decided
- * that none is, none can be opened. Guarded by the run's lock.
+ * <p>Only the run's threads know whether a saga is open, and only after they have replayed the journal. Once this
+ * class has decided that none is open, no saga can be opened. Guarded by the run's lock.
  */
 final class RunDeadline {
-  /** For how long a run goes on after its time is over, if it has something to undo: an hour. */
+  /** How long a run may compensate after its timeout: one hour. */
   static final long UNDO_MS = 3_600_000;
 
-  /** How soon it is proposed again that the run's time is over. */
+  /** The delay before the expiry is proposed again. */
   private static final long AGAIN_MS = 1_000;
 
-  /** After so many looks, some seconds, a thread that has gone through its journal and computes is not waited for. */
+  /**
+   * After this many checks (a few seconds), a thread that is still running past its last entry counts as caught up.
+   */
   private static final int MAX_UNREADY = 10;
 
   private static final long NO_TERM = -1;
@@ -30,10 +32,10 @@ final class RunDeadline {
   private final RunServices services;
   private final RunInfo info;
 
-  /** How often the run's threads were not ready to say whether a saga is open. */
+  /** The number of checks at which the threads had not finished their replay. */
   private int unready;
 
-  /** The term in which this node has decided that the run ends at once. */
+  /** The epoch in which this node decided to end the run without compensation. */
   private long endsInTerm = NO_TERM;
 
   private EngineRuntime.@Nullable Cancellable next;
@@ -44,7 +46,7 @@ final class RunDeadline {
     this.info = info;
   }
 
-  /** The run begins here, or this node became active. */
+  /** Schedules the first check. Called when the replica starts or becomes active. */
   void watch() {
     if (host.isActive() && !host.isOver()) {
       unready = 0;
@@ -62,7 +64,7 @@ final class RunDeadline {
     next = services.runtime().schedule(delayMs, () -> look(term));
   }
 
-  /** Does not look again: the task would keep the replica in memory until then. */
+  /** Cancels the scheduled check, whose task would otherwise keep the replica in memory. */
   void cancel() {
     if (next != null) {
       next.cancel();
@@ -70,7 +72,7 @@ final class RunDeadline {
     }
   }
 
-  /** Whether a saga may be opened: not when the run is about to be ended, since it would not be undone. */
+  /** Whether a saga may be opened. It may not if the run is about to be ended, since it would not be compensated. */
   boolean allowsSaga() {
     return endsInTerm != host.activeEpoch();
   }
@@ -95,7 +97,7 @@ final class RunDeadline {
       watch(deadlineMs + UNDO_MS);
       return;
     }
-    // A replica that is blocked cannot tell what there is to undo.
+    // A blocked replica cannot tell whether a saga is open.
     Incarnation incarnation = host.incarnation();
     if (!last && host.residency().isQueued()) {
       again(AGAIN_MS);
@@ -109,16 +111,15 @@ final class RunDeadline {
     if (!undo) {
       endsInTerm = host.activeEpoch();
     }
-    // If it is refused or lost, the next look proposes it again.
-    // Older releases do not know on whose behalf it was found out.
+    // If the command is refused or lost, the next check proposes it again. Older releases do not support its epoch.
     long epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : 0;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
     again(AGAIN_MS);
   }
 
   /**
-   * Whether all threads have gone through the journal. One that is in the workflow's code behind its last position may have just
-   * come there, and be about to start branches that have journals of their own: so it counts only after a while.
+   * Whether all threads have replayed the journal. A thread that is running past its last entry may be about to fork
+   * branches that have journals of their own, so it counts only after {@link #MAX_UNREADY} checks.
    */
   private boolean isAtEnd(Incarnation incarnation) {
     boolean computing = unready > MAX_UNREADY;

@@ -20,12 +20,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica of one open run on this node: what was applied of its journal, whether this node is active, and the
- * thread that lives by both.
+ * The replica of one open run on this node. It holds the run's applied state, whether this node is active for the run,
+ * and the current incarnation.
  *
- * <p>Rule <b>Active</b>: "this node is active" and "the journal lacks this position" are read from one applied state.
- * Both are kept here under one lock, the run's; the apply thread takes it to publish what it has applied, and to flip
- * the role. It guards everything in this class, and what the incarnation and its journals say is guarded.
+ * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read from the same applied
+ * state. Both are therefore kept under one lock, the run's lock, which the apply thread takes to publish applied
+ * entries and to change the role. The lock guards everything in this class, and the fields of the incarnation and its
+ * journals that are marked as guarded.
  */
 final class RunHost {
   private final ShortLock lock = ShortLock.first();
@@ -38,50 +39,55 @@ final class RunHost {
   private final Watchdog.Blockage blockage;
   private final Residency residency;
 
-  /** Null if the run has none. */
+  /** Null if the run has no timeout. */
   private final @Nullable RunDeadline deadline;
 
-  /** Where the main branch stands, as far as this object was told. Others are looked up when their threads begin. */
+  /** The main branch's head as of the last notification. Other branches' heads are read when their threads start. */
   private BranchHead head;
 
-  /** How often something was applied to the run, as far as this object was told. */
+  /** The run's revision as of the last notification. */
   private long revision;
 
-  /** On whose behalf this process acts for the run, or {@link Ownership#PASSIVE}; it may hear of it later than others. */
+  /**
+   * The epoch under which this process owns the run, or {@link Ownership#PASSIVE}. May lag behind {@link Ownership}.
+   */
   private long activeEpoch;
 
   private @Nullable Incarnation current;
 
-  /** A dead incarnation of this term, some proposals of which may not be resolved. The next one waits for that. */
+  /** A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for them. */
   private @Nullable Incarnation leaving;
 
-  /** How often in a row the run was rebuilt in one term without a checkpoint in between. */
+  /** The number of consecutive rebuilds in this epoch without a checkpoint in between. */
   private int rebuilds;
 
-  /** What the run was asked for. */
+  /** The run's signal counts and cancellation status. */
   private volatile RunHead.Asks asks;
 
-  /** Whether {@link #asks} has all signals that the run's threads have to see: the batch that began the replica may bring more. */
+  /**
+   * Whether {@link #asks} counts all signals that the threads must see. At first it may not, because the batch that
+   * created the replica may contain more.
+   */
   private volatile boolean knowsSignals;
 
-  /** No signal with a smaller number is in the inbox. */
+  /** A lower bound for the sequence numbers in the inbox. */
   private volatile long firstSignal;
 
-  /** How often something happened that a thread may wait for, beside its journal. Changed under the lock. */
+  /** Counts the events, other than journal entries, that a thread may be waiting for. Written under the lock. */
   private volatile long changes;
 
-  /** Whether effects of the run had kept turns in queues when this replica began. */
+  /** Whether effects of the run had retained queue positions when this replica was created. */
   private volatile boolean keptTurns;
 
-  /** When this replica began. */
+  /** When this replica was created, on the monotonic clock. */
   private final long beganNanos;
 
   private boolean over;
 
-  /** Reported while no node is up that can run the type; null otherwise. */
+  /** The problem reported while no live node can run the type; otherwise null. */
   private @Nullable RunProblem unowned;
 
-  /** An operator does not want this node to follow the run. */
+  /** Whether an operator has told this node not to shadow the run. */
   private boolean skipped;
 
   RunHost(RunServices services, RunInfo info, RunHead head, RunCode code, long activeEpoch, SleepingRuns sleeping,
@@ -103,27 +109,27 @@ final class RunHost {
     this.watchdog = watchdog;
   }
 
-  /** Whether the effects at the end of its journal may have turns in queues already, which they have to claim. */
+  /** Whether the effects at the end of the journal may already have queue positions, which they must claim. */
   boolean hasKeptTurns() {
     return keptTurns;
   }
 
-  /** For how long this replica has been there: since its run began here, or was woken. */
+  /** The time since this replica was created, which is when the run started here or was woken. */
   long ageMs() {
     return TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - beganNanos);
   }
 
-  /** Takes the run's lock until that is closed. */
+  /** Acquires the run's lock. Closing the result releases it. */
   ShortLock hold() {
     return lock.hold();
   }
 
-  /** A thread of the run begins to wait for something to come. */
+  /** Called when a thread of the run starts to wait for an external event. */
   void waits() {
     sleeping.waits();
   }
 
-  /** A thread of the run begins to run, or goes on. */
+  /** Called when a thread of the run starts or resumes. */
   void runs() {
     watchdog.runs();
   }
@@ -132,7 +138,7 @@ final class RunHost {
     return info;
   }
 
-  /** The present incarnation, null if there is none. */
+  /** The current incarnation, or null. */
   @Nullable Incarnation incarnation() {
     try (ShortLock _ = lock.hold()) {
       return current;
@@ -143,14 +149,14 @@ final class RunHost {
     return code;
   }
 
-  /** Needs the lock. */
+  /** Requires the lock. */
   Residency residency() {
     return residency;
   }
 
-  // -------------------------------------------------------------------------- told by the apply thread
+  // -------------------------------------------------------------------------- called by the apply thread
 
-  /** Begins: from now on the run has a thread here, unless its code is missing or {@code memory} is full. */
+  /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
   void begin(RunMemory memory) {
     try (ShortLock _ = lock.hold()) {
       residency.open(memory);
@@ -175,8 +181,8 @@ final class RunHost {
   }
 
   /**
-   * Lets the code go through the journal and stay at its end, for somebody who asks what it does on the way. Such a replica is told
-   * nothing, and never acts.
+   * Replays the journal for a version probe, which observes the code's calls. The threads stay at the end of the
+   * journal: such a replica receives no notifications and never becomes active.
    */
   void rehearse() {
     try (ShortLock _ = lock.hold()) {
@@ -187,7 +193,10 @@ final class RunHost {
     }
   }
 
-  /** Whether all threads have come to the end of what was recorded: null if some are on their way, false if they cannot. */
+  /**
+   * Whether all threads have reached the end of the journal: null while some are still replaying, false if replay
+   * failed.
+   */
   @Nullable Boolean isThroughJournal() {
     try (ShortLock _ = lock.hold()) {
       if (current == null) {
@@ -197,7 +206,7 @@ final class RunHost {
     }
   }
 
-  /** Reports a run whose type no node can run that is up, until one is. */
+  /** Reports the run as blocked while no live node can run its type, and clears the report once one can. */
   private void lookForOwner() {
     boolean nobody = Holder.NOBODY.equals(services.ownership().owners().holder(info.ownerSlot()));
     if (nobody && !blockage.isBlocked() && !over) {
@@ -217,7 +226,7 @@ final class RunHost {
     }
   }
 
-  /** This process acts for the run on behalf of {@code epoch}: branches that stand where their journals end may go on. */
+  /** Makes this replica active under {@code epoch}, so that branches at the end of their journals can continue. */
   private void activate(long epoch) {
     activeEpoch = epoch;
     residency.ownerChanged();
@@ -227,20 +236,20 @@ final class RunHost {
     if (current != null) {
       current.wakeUp();
     } else {
-      // It stood by cold, or was skipped: a run has to go on where this node is active.
+      // The replica was a cold standby or was skipped, but the active node must execute the run.
       spawn();
     }
   }
 
   /**
-   * Looks on whose behalf this process acts for the run, if it does. Any thread.
+   * Activates or deactivates the replica to match the current ownership of its slot. Any thread.
    *
-   * @param later whether a run that only waits may hear of it later
-   * @return false if it has to hear of it later
+   * @param later whether the activation of an idle run may be deferred
+   * @return false if the activation was deferred, and the caller must call again
    */
   boolean acts(boolean later) {
     try (ShortLock _ = lock.hold()) {
-      // Under the lock: whoever comes last has read the newest.
+      // Read under the lock, so that the last caller sees the latest epoch.
       long epoch = services.ownership().epoch(info.ownerSlot());
       lookForOwner();
       if (activeEpoch == epoch) {
@@ -260,8 +269,8 @@ final class RunHost {
   }
 
   /**
-   * Rule <b>Discard when deposed</b>: a thread that has done anything in an activation is not trusted after it,
-   * whatever it computed. A fresh one starts at once and goes through the journal.
+   * Makes this replica passive. Rule <b>Discard when deposed</b>: an incarnation that has been active is not trusted
+   * afterwards, whatever it computed. A new one starts immediately and replays the journal.
    */
   private void deactivate() {
     activeEpoch = Ownership.PASSIVE;
@@ -275,7 +284,7 @@ final class RunHost {
     }
   }
 
-  /** Outcomes were applied. */
+  /** Called when outcomes have been applied to a branch. */
   void advanced(BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
@@ -290,13 +299,13 @@ final class RunHost {
       }
       long first = entries.getFirst().position();
       if (current != null && current.isBy(by) || leaving != null && leaving.isBy(by)) {
-        // The next rebuild need not wait for long.
+        // The run has made progress, so reset the rebuild backoff.
         rebuilds = 0;
       }
       if (current != null && current.isBy(by)) {
         current.confirmed(branch, first, entries.getLast().position());
         if (branch != null && branch.waitsForPlace()) {
-          // From now on it may be laid to sleep.
+          // The run may be put to sleep from now on.
           waits();
           return;
         }
@@ -315,7 +324,7 @@ final class RunHost {
     wake(waiting);
   }
 
-  /** An intent was applied. */
+  /** Called when an intent has been applied. */
   void intentHeld(BranchPath path, Author by, long position) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
@@ -342,18 +351,18 @@ final class RunHost {
     return current == null ? null : current.branch(path);
   }
 
-  /** Without the lock, which the thread takes first thing when it runs. */
+  /** Called outside the lock, because the woken thread acquires it immediately. */
   private static void wake(EngineRuntime.@Nullable EngineThread waiting) {
     if (waiting != null) {
       waiting.wake();
     }
   }
 
-  /** Something was applied to the run that a thread may wait for. */
+  /** Called when a signal, a cancellation or another event that a thread may be waiting for has been applied. */
   void changed(RunHead.Asks changed) {
     try (ShortLock _ = lock.hold()) {
       boolean cancelled = asks.cancelReason() == null && changed.cancelReason() != null;
-      // In this order: a thread that has seen the change without the lock must find what it was.
+      // Keep this order: a thread that sees the new change count without the lock must also see the change.
       asked(changed);
       somethingChanged();
       residency.resume();
@@ -371,7 +380,7 @@ final class RunHost {
     asks = changed;
   }
 
-  /** An effect in flight has reported progress. */
+  /** Called when an effect in flight has reported progress. */
   void reported(BranchPath path, long atMs) {
     try (ShortLock _ = lock.hold()) {
       Branch branch = branch(path);
@@ -381,7 +390,9 @@ final class RunHost {
     }
   }
 
-  /** A child has ended. Of thousands of branches, each may wait for another one. */
+  /**
+   * Called when a child has ended. Wakes only its waiters, since thousands of branches may each await their own child.
+   */
   void childOver(String child) {
     try (ShortLock _ = lock.hold()) {
       somethingChanged();
@@ -392,7 +403,7 @@ final class RunHost {
     }
   }
 
-  /** A proposal was applied and rejected. */
+  /** Called when the applier has rejected a proposal. */
   void rejected(BranchPath path, Author by, long position, String reason) {
     try (ShortLock _ = lock.hold()) {
       if (current != null && current.isBy(by)) {
@@ -405,8 +416,8 @@ final class RunHost {
   }
 
   /**
-   * The run is over. A shadow that is behind may still go through the journal, to see whether it gets there too; where this process
-   * acts for the run, its thread would go on beyond the end.
+   * Called when the run has finished. A lagging shadow may continue its replay, to verify that it reaches the same
+   * end. An active replica is discarded, because its threads would execute past the end.
    */
   void ended() {
     try (ShortLock _ = lock.hold()) {
@@ -423,8 +434,8 @@ final class RunHost {
   }
 
   /**
-   * Lets the shadow of a run go that is over, if it has gone through the journal. Where the end came from outside, its threads would wait
-   * there for ever. Needs the lock.
+   * Discards the shadow of a finished run once it has replayed the journal. If the run was ended externally, its
+   * threads would otherwise wait at the end of the journal forever. Requires the lock.
    */
   void dismissIfThrough() {
     if (over && current != null && current.isThrough()) {
@@ -442,7 +453,7 @@ final class RunHost {
     }
   }
 
-  /** Ends the present incarnation without a successor, and frees its memory. Needs the lock. */
+  /** Discards the current incarnation without a successor, and releases its memory. Requires the lock. */
   void dismiss(String why) {
     if (current != null) {
       current.die(why);
@@ -452,10 +463,10 @@ final class RunHost {
   }
 
   /**
-   * The run sleeps from now on.
+   * Called when the run has been put to sleep. Closes the replica if possible.
    *
-   * @return whether this replica can be forgotten. It cannot while it has something to report, or its thread has gone
-   *     on in the meantime: then the thread's proposals are about to wake the run, or will be refused
+   * @return whether the replica can be dropped. It cannot while it has a problem to report, or if its threads have
+   *     continued in the meantime; their proposals will then wake the run or be refused
    */
   boolean rested() {
     try (ShortLock _ = lock.hold()) {
@@ -468,7 +479,7 @@ final class RunHost {
     }
   }
 
-  /** What was last applied to the run has made this its revision. */
+  /** Sets the run's revision after a change has been applied. */
   void revision(long changed) {
     try (ShortLock _ = lock.hold()) {
       revision = changed;
@@ -476,12 +487,12 @@ final class RunHost {
     }
   }
 
-  /** Needs the lock. */
+  /** Requires the lock. */
   long revision() {
     return revision;
   }
 
-  /** The state was replaced by a snapshot, in which the run stands at {@code newHead}. */
+  /** Called when the state has been replaced by a snapshot, in which the run's head is {@code newHead}. */
   void restored(RunHead newHead) {
     try (ShortLock _ = lock.hold()) {
       head = newHead.main();
@@ -498,7 +509,7 @@ final class RunHost {
     }
   }
 
-  /** The run is over or gone, and its journal is not to be gone through. */
+  /** Closes the replica of a finished or deleted run without replaying the rest of its journal. */
   void removed() {
     try (ShortLock _ = lock.hold()) {
       end();
@@ -507,9 +518,9 @@ final class RunHost {
   }
 
   /**
-   * The node goes down.
+   * Closes the replica because the node is stopping.
    *
-   * @param abandon leaves parked threads where they are, as if the process had died: their code does not unwind
+   * @param abandon whether to leave parked threads as they are, as if the process had died: their code does not unwind
    */
   void stop(boolean abandon) {
     try (ShortLock _ = lock.hold()) {
@@ -523,15 +534,15 @@ final class RunHost {
     }
   }
 
-  // ---------------------------------------------------------------------- told by the incarnation, under the lock
+  // -------------------------------------------------------------- called by the incarnation, under the lock
 
-  /** Something happened that a thread may wait for. */
+  /** Counts an event that a thread may be waiting for. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
   void somethingChanged() {
     changes++;
   }
 
-  /** Where a branch stands whose thread is about to begin. */
+  /** The applied head of a branch whose thread is about to start. */
   BranchHead head(BranchPath path) {
     return path.equals(BranchPath.MAIN) ? head : services.reader().branch(info, path);
   }
@@ -549,7 +560,7 @@ final class RunHost {
     return deadline == null || deadline.allowsSaga();
   }
 
-  /** Ends the present incarnation and has another one built, in the same term if this node stays active. */
+  /** Discards the current incarnation and builds another one, under the same epoch if this node stays active. */
   void discardAndRebuild(String reason) {
     Incarnation dead = current;
     if (dead == null) {
@@ -569,8 +580,9 @@ final class RunHost {
   }
 
   /**
-   * Rule <b>Rebuild barrier</b>: in the same term, a run is rebuilt only when every proposal of its dead incarnation was refused
-   * or applied. Otherwise the new threads would read journals into which the old one's outcomes still arrive.
+   * Rule <b>Rebuild barrier</b>: within one epoch, a run is rebuilt only after every proposal of its discarded
+   * incarnation has been refused or applied. Otherwise the new threads would read journals to which the old outcomes
+   * are still being appended.
    */
   private void rebuildIfResolved() {
     Incarnation dead = leaving;
@@ -588,7 +600,9 @@ final class RunHost {
     }
   }
 
-  /** A proposal was applied, accepted or not, that is not the present incarnation's. */
+  /**
+   * Called when a proposal of another incarnation than the current one has been applied, whether accepted or rejected.
+   */
   private void leavingApplied(Author by, BranchPath path, long position) {
     if (leaving != null && leaving.isBy(by)) {
       leaving.applied(path, position);
@@ -596,27 +610,27 @@ final class RunHost {
     }
   }
 
-  /** A proposal of a dead incarnation was refused. */
+  /** Called when a proposal of a discarded incarnation has been refused. */
   void refused(Incarnation dead) {
     if (leaving == dead) {
       rebuildIfResolved();
     }
   }
 
-  /** The replica cannot go on here. Nothing else is affected. */
+  /** Discards the incarnation and reports this replica as blocked. Other runs and other nodes are not affected. */
   void block(RunProblem what) {
     dismiss("this replica is blocked");
     blockage.block(what);
   }
 
-  /** Whether the replica is blocked, and needed. */
+  /** Whether the replica is blocked and its run is still open. */
   boolean isWaitingForKey() {
     try (ShortLock _ = lock.hold()) {
       return !over && blockage.isBlocked();
     }
   }
 
-  /** Whether nothing is to be done here any more. */
+  /** Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node has stopped. */
   boolean isOver() {
     return over;
   }
@@ -625,7 +639,7 @@ final class RunHost {
     return current == incarnation;
   }
 
-  /** Builds an incarnation if the run has none, now or when there is memory for it. Needs the lock. */
+  /** Builds an incarnation if the run has none, immediately or when memory is available. Requires the lock. */
   void load() {
     if (current == null && leaving == null) {
       spawn();
@@ -655,14 +669,15 @@ final class RunHost {
 
   // ------------------------------------------------------------------------------------------- any thread
 
-  /** Changes whenever something happens that a thread may wait for, beside its journal. */
+  /** A counter of the events, other than journal entries, that a thread may be waiting for. */
   long changes() {
     return changes;
   }
 
   /**
-   * The first signal in the run's inbox that {@code wanted} takes, null if there is none. Code with handlers asks at every side effect
-   * and every wait, so only numbers are read that were sent and not yet seen to be gone: mostly none.
+   * Returns the first signal in the inbox that matches {@code wanted}, or null. Code with handlers calls this at every
+   * side effect and wait, so it reads only the sequence numbers that were sent and are not known to be consumed. That
+   * range is usually empty.
    */
   @Nullable InboxEntry signal(Predicate<InboxEntry> wanted) {
     if (!knowsSignals) {
@@ -685,32 +700,32 @@ final class RunHost {
     return found;
   }
 
-  /** The same of all that the store has, which is ahead of what this object was told. */
+  /** Like {@link #signal}, but also finds stored signals that this replica has not been notified of yet. */
   @Nullable InboxEntry storedSignal(Predicate<InboxEntry> wanted) {
     return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
   }
 
-  /** Why the run is to end, null if it is not. */
+  /** Why the run was cancelled, or null. */
   @Nullable String cancelReason() {
     return asks.cancelReason();
   }
 
-  /** Whether the run's time is over, and it goes on to undo what it has done. */
+  /** Whether the run has timed out and continues only to compensate its sagas. */
   boolean isTimedOut() {
     return asks.timedOut();
   }
 
-  /** What keeps this replica from going on, if anything does. Needs the lock. */
+  /** The problem, if any, that blocks this replica. Requires the lock. */
   Watchdog.Blockage blockage() {
     return blockage;
   }
 
   /**
-   * An operator's decision about a replica that cannot go on.
+   * Retries or skips a blocked replica, usually at an operator's request.
    *
-   * @param again whether it is built again from the journal; otherwise this node does not follow the run any more, until
-   *     it is active
-   * @return whether there was a problem to decide about
+   * @param again true to rebuild it from the journal; false to stop shadowing the run until this node becomes its
+   *     owner
+   * @return false if the replica is not blocked, is closed, or lacks its code
    */
   boolean decide(boolean again) {
     try (ShortLock _ = lock.hold()) {
@@ -724,14 +739,14 @@ final class RunHost {
     }
   }
 
-  /** Whether an effect would be lost or repeated if another process acted for the run from now on. */
+  /** Whether an effect would be lost or repeated if another process took over the run now. */
   boolean hasEffectUnderWay() {
     try (ShortLock _ = lock.hold()) {
       return current != null && current.hasEffectUnderWay();
     }
   }
 
-  /** Effects of the run were held back, and may begin again. */
+  /** Wakes the run's threads once effects that were held back may start again. */
   void released() {
     try (ShortLock _ = lock.hold()) {
       if (current != null) {
@@ -740,7 +755,7 @@ final class RunHost {
     }
   }
 
-  /** Whether an effect that runs at most once is under way here, its outcome included. */
+  /** Whether an at-most-once effect is running here, or its outcome is still in flight. */
   boolean owesOutcome() {
     try (ShortLock _ = lock.hold()) {
       return current != null && current.owesOutcome();

@@ -20,12 +20,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What the replicas of all runs on a node share.
+ * The services that the replicas of all runs on a node share.
  *
- * @param incarnations how many threads of runs there were on this node: no two of one term may have the same number,
- *     also not of one run, which may be forgotten and come back
- * @param clusterId tells this cluster from others of the same name; empty if it has none yet
- * @param changes hears which changed places workflow code comes to
+ * @param incarnations numbers the incarnations on this node. Numbers must be unique within an epoch, even for a run
+ *     whose replica is dropped and created again
+ * @param clusterId distinguishes this cluster from others with the same name; empty until it is assigned
+ * @param changes is notified of the change IDs that workflow code reaches
  * @param crashGuard decides whether a run's code may execute
  */
 record RunServices(
@@ -51,25 +51,28 @@ record RunServices(
   private static final int MAX_DOUBLINGS = 7;
   private static final String REDACTED = "a secret value";
 
-  /** The same for a run whose code is listened to, and about which nobody else is to hear anything. */
+  /** Returns a copy for a version probe, which notifies the given listener and no other. */
   RunServices with(Rehearsals.ChangeListener only) {
     return new RunServices(
         config, runtime, proposer, ownership, lease, places, laggards, lingering, latencies, reader, NodeListener.NONE, clock, capabilities, incarnations, clusterId, only,
         crashGuard);
   }
 
-  /** An outcome as the journal is to have it: an older release would not know what to do with a value that is sealed. */
+  /** Seals an outcome for the journal, if the cluster's format allows it: older releases cannot read sealed values. */
   Outcome sealed(Outcome outcome) {
     Envelopes envelopes = config.envelopes();
     return envelopes.areSecret() && capabilities.format() >= Format.THIRD ? SealedOutcomes.seal(envelopes, outcome) : outcome;
   }
 
-  /** Likewise a value beside the journal. */
+  /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
   byte[] sealed(byte[] json) {
     return capabilities.format() >= Format.THIRD ? config.envelopes().seal(json) : json;
   }
 
-  /** A text as people may read it who have no key, such as a report of what has gone wrong; those who have one can open it. */
+  /**
+   * Encrypts or redacts a diagnostic string if payloads are encrypted, so that it can be shown to users without the
+   * key. Users with the key can decrypt an encrypted one.
+   */
   String secret(String text) {
     Envelopes envelopes = config.envelopes();
     try {
@@ -80,41 +83,41 @@ record RunServices(
     }
   }
 
-  /** Something has failed on this node; see {@link WorkflowLog#failed}. */
+  /** Logs a failure that occurred on this node; see {@link WorkflowLog#failed}. */
   void failed(String what, Result.Failure failure) {
     WorkflowLog.failed(what, discreet(failure));
   }
 
-  /** A failure as it may be logged. */
+  /** Redacts a failure for logging if payloads are encrypted. */
   Result.Failure discreet(Result.Failure failure) {
     return config.envelopes().areSecret() ? SealedResults.discreet(failure) : failure;
   }
 
-  /** A client was told no; see {@link WorkflowLog#refused}. */
+  /** Logs the rejection of a client's request; see {@link WorkflowLog#refused}. */
   void refused(String what, Result.Failure failure) {
     WorkflowLog.refused(what, discreet(failure));
   }
 
-  /** An exception of the application's code as it may be logged. */
+  /** Redacts an application exception for logging if payloads are encrypted. */
   Throwable discreet(Throwable thrown) {
     return config.envelopes().areSecret() ? DiscreetException.of(thrown) : thrown;
   }
 
-  /** Brings a command of a workflow for which this process acts into the log. */
+  /** Proposes a command for a workflow that this process owns, and ignores the result. */
   void propose(Command command) {
     proposer.proposeAsOwner(CommandCodec.encode(command), ProposalListener.IGNORE);
   }
 
-  /** How long to wait before trying again what was refused {@code times} times before in a row. */
+  /** The exponential backoff after {@code times} consecutive failures. */
   long backoffMs(int times) {
     return Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS << Math.min(times, MAX_DOUBLINGS));
   }
 
   /**
-   * What the side effect is called outside, or the attempt, that a run begins there: {@code CLUSTER-ID/WORKFLOW/RUN/POSITION}. Ids of
-   * workflows and numbers of runs come again in a new cluster of the same name, and its effects must not be taken for those of the
-   * former one: hence the id. A run of the first format goes without it, since a member of release 0.1.0 may have to run the
-   * effect again.
+   * Returns the key that identifies a side effect, or one of its attempts, to external systems:
+   * {@code CLUSTER-ID/WORKFLOW/RUN/POSITION}. It includes the cluster ID because a new cluster with the same name
+   * reuses workflow IDs and run numbers, and its effects must not be mistaken for the old cluster's. Runs of the first
+   * format omit the ID, since a member on release 0.1.0 may have to run the effect again.
    */
   String operationKey(RunInfo run, BranchPath branch, long position) {
     String id = clusterId.get();

@@ -10,13 +10,16 @@ import io.raftoral.workflow.wire.SealedResults;
 import java.util.function.UnaryOperator;
 
 /**
- * Outcomes as journals have them, with their values in {@link Envelopes}, and as the threads of runs see them, which compare them with
- * their own.
+ * Converts outcomes between their stored form, with values in {@link Envelopes}, and the plaintext form that a run's
+ * threads compare with their own outcomes.
  */
 final class SealedOutcomes {
   private SealedOutcomes() {}
 
-  /** The outcome as the journal stores it. Signals and results of children come from the state, and may have an old key. */
+  /**
+   * Returns the stored form. Signals and child results are re-encrypted, since the state may hold them under an old
+   * key.
+   */
   static Outcome seal(Envelopes envelopes, Outcome outcome) {
     return switch (outcome) {
       case Outcome.Received received ->
@@ -27,9 +30,10 @@ final class SealedOutcomes {
   }
 
   /**
-   * The opposite of {@link #seal}, but for signals, which are opened where they are read; the very same outcome if nothing in it is sealed.
+   * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay sealed; they are opened
+   * where they are read.
    *
-   * @throws PayloadException if it cannot be opened here
+   * @throws PayloadException if this node cannot decrypt a value
    */
   static Outcome open(Envelopes envelopes, Outcome outcome) {
     if (isPlainStep(outcome)) {
@@ -39,7 +43,7 @@ final class SealedOutcomes {
     return changed(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
   }
 
-  /** What most outcomes are, on every shadow. */
+  /** The fast path for most outcomes on every shadow: an assignment or effect with nothing to decrypt. */
   private static boolean isPlainStep(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a -> isPlain(a.result());
@@ -82,7 +86,7 @@ final class SealedOutcomes {
         Result result = results.apply(a.result());
         yield result == a.result() ? a : new Outcome.Answered(a.requestId(), result);
       }
-      // Of a branch that has returned, the journal has no value.
+      // The journal does not store the return value of a branch.
       case Outcome.BranchEnded b -> {
         Result result = b.result() instanceof Result.Value ? b.result() : results.apply(b.result());
         yield result == b.result() ? b : new Outcome.BranchEnded(result);

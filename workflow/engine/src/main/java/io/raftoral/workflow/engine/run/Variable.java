@@ -9,20 +9,20 @@ import java.lang.reflect.Type;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A replicated variable, as one incarnation sees it. */
+/** One incarnation's copy of a replicated variable. */
 final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
   private final RunContext context;
   private final Branch owner;
   private final String name;
   private final Class<?> raw;
 
-  /** Written by the owner, who may learn more of it than its class; read by queries too. */
+  /** Written by the owning branch, which may add type arguments later. Also read by queries. */
   private volatile Type type;
 
   private final T initial;
   private T value;
 
-  /** The size of the JSON that was assigned last. */
+  /** The JSON size of the last assigned value. */
   private int valueBytes;
 
   Variable(RunContext context, Branch owner, String name, Type type, Class<?> raw, T initial) {
@@ -35,7 +35,7 @@ final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
     value = initial;
   }
 
-  /** What it holds before it is assigned. Any thread. */
+  /** The initial value as JSON. Any thread. */
   byte[] initialJson() {
     return context.payloads().encode("variable " + name, written(), initial);
   }
@@ -44,17 +44,17 @@ final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
     return type;
   }
 
-  /** The class with which it was declared first. */
+  /** The class with which the variable was first declared. */
   Class<?> raw() {
     return raw;
   }
 
-  /** As what it is written: release 0.1.0 knows classes alone, and its runs keep their bytes. */
+  /** The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep their encoding. */
   Type written() {
     return context.info().format() == Format.FIRST ? raw : type;
   }
 
-  /** Says which arguments its type has. */
+  /** Replaces the type with one that includes its type arguments. */
   void refine(Type known) {
     type = known;
   }
@@ -99,8 +99,8 @@ final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
   private IllegalStateException foreign(String what) {
     return new IllegalStateException(
         "variable " + name + " of " + context.info().workflowId() + " belongs to another branch and cannot be " + what
-            + " here: which branch comes first depends on chance. Return what a branch has found, and assign it"
-            + " where the branches are joined");
+            + " here: branches run in a nondeterministic order. Return the value from the branch, and assign it"
+            + " after the branches are joined");
   }
 
   @Override

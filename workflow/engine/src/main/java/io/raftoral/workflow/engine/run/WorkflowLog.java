@@ -17,20 +17,20 @@ import org.slf4j.spi.LoggingEventBuilder;
 import org.slf4j.spi.NOPLoggingEventBuilder;
 
 /**
- * What the application's log has of workflows: the lines of their code, for which run a thread works that writes any, and what
- * has failed in them.
+ * Logging for workflows: a replay-aware logger for workflow code, the MDC entries that identify a thread's run, and
+ * the failure log.
  */
 public final class WorkflowLog {
-  /** Has a name of its own, so that failures can be sent elsewhere or switched off. */
+  /** A separate logger, so that failures can be routed elsewhere or turned off. */
   private static final Logger FAILURES = QueuedLog.of("io.raftoral.workflow.failures");
 
-  /** Stand for failures that were logged where they happened: in an effect, or in a child. */
+  /** Exceptions that wrap a failure that was already logged where it occurred: in an effect or a child. */
   private static final Set<String> LOGGED =
       Set.of(SideEffectFailedException.class.getName(), WorkflowFailedException.class.getName());
 
   private WorkflowLog() {}
 
-  /** A logger for a workflow's code, which says nothing while the code goes through its journal or runs as a shadow. */
+  /** Returns a logger for workflow code that is muted during replay and on shadows. */
   static Logger logger(RunContext context) {
     Logger logger = LoggerFactory.getLogger("workflow." + context.workflowType());
     return (Logger)
@@ -38,7 +38,7 @@ public final class WorkflowLog {
             Logger.class.getClassLoader(),
             new Class<?>[] {Logger.class},
             (proxy, method, arguments) -> {
-              // Whatever a logger can be told returns nothing, or a builder that is told the rest.
+              // Every logging method returns either void or a fluent builder.
               boolean builds = method.getReturnType() == LoggingEventBuilder.class;
               if ((builds || method.getReturnType() == void.class) && !context.branch().journal().isLive()) {
                 return builds ? NOPLoggingEventBuilder.singleton() : null;
@@ -51,25 +51,25 @@ public final class WorkflowLog {
             });
   }
 
-  /** Something has failed: each failure is logged once in the whole cluster, by the node that acted. */
+  /** Logs a failure. Only the active node calls this, so each failure is logged once per cluster. */
   public static void failed(String what, Result.Failure failure) {
     FAILURES.warn("{} failed: {}", what, failure.trace(LOGGED));
   }
 
-  /** A client was told no, which may be in order. */
+  /** Logs the rejection of a client's request, at INFO level because it may be expected. */
   static void refused(String what, Result.Failure failure) {
     FAILURES.info("{} was refused or has failed: {}", what, failure.trace(LOGGED));
   }
 
   /**
-   * What a thread says of the run for which it works with every line that it logs: in SLF4J's MDC, so that the lines of the
-   * application and of its libraries have it too. Set when a thread begins and around effects, never for a checkpoint.
+   * Identifies the current thread's run in SLF4J's MDC, so that the log lines of the application and its libraries
+   * include it. It is set when a thread starts and around effects, never per checkpoint.
    *
-   * @param before what the thread said until then; null for nothing
+   * @param before the previous MDC contents, or null if there were none
    */
   public record Context(@Nullable Map<String, String> before) implements AutoCloseable {
 
-    /** From now on the thread works for a run. */
+    /** Adds the run's ID and type to the MDC. */
     public static Context of(RunInfo info) {
       Context outer = new Context(MDC.getCopyOfContextMap());
       MDC.put("workflowId", info.workflowId());
@@ -77,7 +77,7 @@ public final class WorkflowLog {
       return outer;
     }
 
-    /** From now on the thread works for an attempt of a run's effect. */
+    /** Adds the run, the effect and the attempt number to the MDC. */
     static Context of(RunInfo info, String effect, int attempt) {
       Context outer = of(info);
       MDC.put("effect", effect);
@@ -85,7 +85,7 @@ public final class WorkflowLog {
       return outer;
     }
 
-    /** The thread says again what it said before, whatever was added meanwhile, and by whom. */
+    /** Restores the previous MDC contents, dropping all entries added since, including the application's. */
     @Override
     public void close() {
       if (before == null) {
