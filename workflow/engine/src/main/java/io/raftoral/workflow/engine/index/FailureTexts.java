@@ -13,21 +13,24 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Why runs have ended without a result, as texts with numbers: what differs in numbers and ids alone is one text, so that a thousand
- * runs which met one fault are seen as one group. Not safe for use by several threads.
+ * A dictionary that assigns a number to each failure message. Messages that differ only in numbers and IDs share an
+ * entry, so that runs with the same fault form one group. Not thread-safe.
  */
 final class FailureTexts {
-  /** Of runs that have none. */
+  /** The number for runs without a failure. */
   static final int NONE = 0;
 
-  /** Follows the class name if the message is encrypted. No other text ends so, because {@link #alike} replaces digits. */
+  /**
+   * Follows the class name if the message is encrypted. No other entry ends with it, because {@link #alike} replaces
+   * digits.
+   */
   private static final String ENCRYPTED_SUFFIX = "0";
 
   private static final int MAX_TEXTS = 10_000;
   private static final int MAX_CHARS = 200;
   private static final int MAX_COUNTS = 50;
 
-  /** Ids in hexadecimal, with or without dashes, and numbers. */
+  /** Matches UUIDs, long hexadecimal IDs and decimal numbers. */
   private static final Pattern NUMBERS = Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
 
   private final Map<String, Integer> numbers = new HashMap<>();
@@ -37,25 +40,28 @@ final class FailureTexts {
     texts.add("");
   }
 
-  /** A result as one of these texts; empty if it is none. */
+  /** Returns the normalized failure message of a result; empty if the result is not a failure. */
   static String of(Result result) {
     if (!(result instanceof Result.Failure failure)) {
       return "";
     }
     String type = failure.type().substring(failure.type().lastIndexOf('.') + 1);
-    // What is encrypted differs for each run.
+    // The ciphertext differs for each run, so it is useless for grouping.
     if (Envelopes.isSealed(failure.message())) {
       return alike(Texts.start(type, MAX_CHARS)) + ENCRYPTED_SUFFIX;
     }
     return alike(Texts.start(failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
   }
 
-  /** A text without what tells one run from the next. */
+  /** Replaces the IDs and numbers in a message with {@code #}. */
   private static String alike(String text) {
     return NUMBERS.matcher(text).replaceAll("#");
   }
 
-  /** The number of a text; of one too many that of an ellipsis. */
+  /**
+   * Returns the number of a message, adding it if it is new. Once the dictionary is full, new messages map to an
+   * ellipsis.
+   */
   int number(String text) {
     Integer known = numbers.get(text);
     if (known == null) {
@@ -77,7 +83,7 @@ final class FailureTexts {
     return texts.size();
   }
 
-  /** Which of them have a text in them, whatever its case and its numbers. */
+  /** Returns, for each entry, whether it contains the string, ignoring case, numbers and IDs. */
   boolean[] with(String wanted) {
     String part = alike(wanted).toLowerCase(Locale.ROOT);
     boolean[] found = new boolean[texts.size()];
@@ -107,7 +113,7 @@ final class FailureTexts {
     return hasEncryptedMessage(number) ? text.substring(0, text.length() - ENCRYPTED_SUFFIX.length()) : text;
   }
 
-  /** The most frequent ones, by how many runs have each. */
+  /** Returns the most frequent failures, given the number of runs for each entry. */
   List<FailureCount> counts(long[] runs) {
     List<FailureCount> found = new ArrayList<>();
     for (int i = 1; i < runs.length; i++) {

@@ -19,26 +19,26 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Looks through a {@link RunTable} for the runs of a page. */
+/** Scans a {@link RunTable} for one page of search results. */
 final class Lookup {
   /**
-   * Where a page has ended: the key of its last run in the order of the search. The run itself may be gone when the next page
-   * is asked for.
+   * A pagination cursor: the sort key of a page's last run. It stays valid if that run is deleted before the next page
+   * is requested.
    *
-   * @param endedMs for orders by the end
-   * @param text the id or the type's name, for orders by these
+   * @param endedMs the end time, when sorting by end time
+   * @param text the workflow ID or type name, when sorting by one of them
    */
   record Place(Order order, long run, long endedMs, String text) {
-    /** As a token of a page. */
+    /** Encodes the cursor as a page token. */
     String token() {
       String encoded = Base64.getUrlEncoder().withoutPadding().encodeToString(text.getBytes(StandardCharsets.UTF_8));
       return order + "." + run + "." + endedMs + "." + encoded;
     }
 
     /**
-     * The place of a token, null for an empty one.
+     * Decodes a page token. Returns null for an empty one.
      *
-     * @throws RefusedException if it is of no page, or of a search in another order
+     * @throws RefusedException if the token is malformed, or belongs to a search with another sort order
      */
     static @Nullable Place parse(String token, Order order) {
       if (token.isEmpty()) {
@@ -51,23 +51,23 @@ final class Lookup {
           return new Place(order, Long.parseLong(parts[1]), Long.parseLong(parts[2]), text);
         }
       } catch (IllegalArgumentException malformed) {
-        // Answered below, as every other token that no page has given out.
+        // Refused below, like any other invalid token.
       }
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token that a search in this order has given out");
+          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a valid page token for a search with this sort order");
     }
   }
 
-  /** A run that passes everything that the table knows. */
+  /** A run that meets all conditions that the table can evaluate. */
   record Candidate(int slot, long run, Place place) {}
 
   /**
-   * What was found.
+   * The result of a scan.
    *
-   * @param more whether there are further ones
-   * @param total how many there are from the beginning, if that was asked for
-   * @param failures how many of these have each error
-   * @param groups the same by what was asked for
+   * @param more whether further candidates follow
+   * @param total the number of matches on all pages, if requested
+   * @param failures the number of matches for each failure
+   * @param groups the number of matches for each requested group
    */
   record Found(List<Candidate> candidates, boolean more, long total, List<FailureCount> failures, List<Group> groups) {}
 
@@ -79,12 +79,12 @@ final class Lookup {
   private final byte[] prefix;
   private final byte[] part;
 
-  /** Which searchable values have {@link #part}. */
+  /** Matches the searchable values that contain {@link #part}. */
   private final ValueTexts.Verdicts parts;
 
   private final List<ValueCondition> values;
 
-  /** Which errors are wanted, null for any end. */
+  /** Whether each failure number matches; null if the search has no failure condition. */
   private final boolean @Nullable [] failures;
 
   /** Whether the wanted failure could be part of an encrypted message. */
@@ -113,8 +113,8 @@ final class Lookup {
   /**
    * Prepares a search.
    *
-   * @param parent number of the run whose children are wanted, 0 for any run
-   * @param conditions on searchable values, by their names
+   * @param parent the number of the run whose children are wanted; 0 for no such condition
+   * @param conditions the conditions on searchable values, by name
    */
   Lookup(RunTable table, RunSearch search, long parent, List<Map.Entry<String, JsonMatch>> conditions) {
     this.table = table;
@@ -209,7 +209,7 @@ final class Lookup {
     return row < column.length && table.valueTexts().isEncrypted(column[row]);
   }
 
-  /** Whether the table has counted what is wanted, so that nobody has to go through a million runs to show a hundred. */
+  /** Whether the table's counters give the total for this search, so that a page does not need a full scan. */
   private boolean isCounted() {
     return parent == 0
         && failures == null
@@ -235,10 +235,10 @@ final class Lookup {
   }
 
   /**
-   * The next runs.
+   * Returns the next candidates.
    *
-   * @param after where the last ones have ended, null for the first ones
-   * @param countAll whether the total is wanted, for which all rows are looked at unless it is known
+   * @param after the end of the previous page; null for the first page
+   * @param countAll whether to compute the total, which takes a full scan unless the table's counters provide it
    */
   Found next(@Nullable Place after, int limit, boolean countAll) {
     Found found = find(after, limit, countAll);
@@ -256,7 +256,7 @@ final class Lookup {
     return order == Order.NEWEST || order == Order.OLDEST ? inRowOrder(after, limit) : sorted(after, limit);
   }
 
-  /** Looks no further than the page. */
+  /** Scans in row order and stops when the page is full. */
   private Found upTo(@Nullable Place after, int limit, boolean countAll) {
     boolean newest = search.filter().newest();
     long total = countAll || after == null && isCounted() ? table.count(type, statusBits, newest) : Long.MAX_VALUE;
@@ -277,7 +277,7 @@ final class Lookup {
     return new Found(found, more, countAll ? total : 0, failed, List.of());
   }
 
-  /** Looks at all, to count them. */
+  /** Scans all rows in row order, to count the matches. */
   private Found inRowOrder(@Nullable Place after, int limit) {
     List<Candidate> found = new ArrayList<>(limit);
     long[] failed = new long[table.failureTexts().size()];
@@ -303,7 +303,7 @@ final class Lookup {
     return new Found(found, more, total, table.failureTexts().counts(failed), groups.counted());
   }
 
-  /** Keeps the best ones while it goes through all. */
+  /** Scans all rows, keeping the first {@code limit} in sort order in a heap. */
   private Found sorted(@Nullable Place after, int limit) {
     Comparator<Integer> wanted = descending ? (one, other) -> compare(other, one) : this::compare;
     PriorityQueue<Integer> best = new PriorityQueue<>(limit + 1, wanted.reversed());
@@ -315,7 +315,7 @@ final class Lookup {
     long left = 0;
     int size = table.size();
     for (int i = 0; i < size; i++) {
-      // What ended last began last, more or less: seen in this order, few rows displace others.
+      // End order roughly follows start order, so scanning in this direction causes few heap replacements.
       int row = descending ? size - 1 - i : i;
       if (!matches(row)) {
         continue;
@@ -346,7 +346,7 @@ final class Lookup {
     return number < 0 ? -1 : typeRanks[number];
   }
 
-  /** Open runs end last of all. */
+  /** Returns the sort key for an end time. Open runs sort after all finished ones. */
   private static long end(long endedMs) {
     return endedMs == 0 ? Long.MAX_VALUE : endedMs;
   }

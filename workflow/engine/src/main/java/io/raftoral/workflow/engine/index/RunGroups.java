@@ -12,7 +12,7 @@ import java.util.Map;
 final class RunGroups {
   private static final int MAX_GROUPS = 50;
 
-  /** Of more values than this the first ones are counted. */
+  /** The maximum number of distinct values that are counted. Further values are ignored. */
   private static final int MAX_VALUES = 100_000;
 
   private static final int OPEN = 1 << RunTable.number(RunStatus.RUNNING);
@@ -34,9 +34,9 @@ final class RunGroups {
   private final Map<Long, Sum> sums = new HashMap<>();
 
   /**
-   * Counts nothing yet.
+   * Creates empty counts.
    *
-   * @param by a searchable name, {@link RunSearch#VERSION}, or empty to count nothing at all
+   * @param by a searchable name, {@link RunSearch#VERSION}, or empty to disable grouping
    */
   RunGroups(RunTable table, String by) {
     this.table = table;
@@ -67,7 +67,7 @@ final class RunGroups {
     }
   }
 
-  /** The largest ones first. */
+  /** Returns the largest groups, in descending order of size. */
   List<Group> counted() {
     return sums.entrySet().stream()
         .sorted(Comparator.comparingLong((Map.Entry<Long, Sum> each) -> each.getValue().runs).reversed().thenComparing(Map.Entry::getKey))

@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Finds runs among very many, and knows what has happened in the last hour. The index is off until the first search; from then
- * on one thread goes through the state once, and follows what is applied. The apply thread only notifies it, so searches hold
- * up nothing.
+ * An in-memory search index of runs, with activity counts for the last hour. The index is inactive until the first
+ * search. A dedicated thread then scans the state once and follows applied events. The apply thread only enqueues
+ * events, so searches never block it.
  *
- * <p>A node without searches pays a look at a field for each event.
+ * <p>Until the first search, the index costs one field read per event.
  */
 public final class RunIndex {
   private static final Logger LOG = QueuedLog.of(RunIndex.class);
@@ -47,31 +47,31 @@ public final class RunIndex {
   /** The budget that one waiting event requires. Events take a few hundred bytes, and may have only a small share of it. */
   private static final int BUDGET_PER_NEWS = 2_048;
 
-  /** So much is taken in at once while searches wait. */
+  /** The maximum number of events processed per acquisition of the write lock, which blocks searches. */
   private static final int MAX_BATCH = 5_000;
 
-  /** Runs that are read in one go; then others may have the processor. */
+  /** How many runs a build reads before it yields the CPU. */
   private static final int PART = 1_000;
 
-  /** How long a search waits for the index to be as new as the state. */
+  /** How long a search waits for the index to catch up with the state. */
   private static final long PATIENCE_MS = 2_000;
 
-  /** How long a page may take whose runs have to be looked at one by one. */
+  /** The time limit for a page whose candidates must be checked against the state one by one. */
   private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long CLOSE_MS = 1_000;
 
-  /** How many runs are looked at in one go. */
+  /** How many candidates are fetched at once for checking against the state. */
   private static final int LOOKS = 1_000;
 
-  /** Reads a run for the answer. */
+  /** Loads a candidate run from the state for a search result. */
   @FunctionalInterface
   public interface Look {
-    /** The run, null if it is gone, or does not pass what only the state knows. */
+    /** Returns the run; null if it has been deleted, or fails a condition that the index cannot evaluate. */
     @Nullable Match at(int slot, long run);
   }
 
-  /** What the index has to know. */
+  /** An event that the index thread must process. */
   private sealed interface News {
     record Began(RunInfo info) implements News {}
 
@@ -85,7 +85,7 @@ public final class RunIndex {
     /** The state was replaced. */
     record Replaced() implements News {}
 
-    /** A search waits until everything before this is in the index. */
+    /** A barrier: a search waits until all earlier events are in the index. */
     record Asked(CompletableFuture<@Nullable Void> done) implements News {}
   }
 
@@ -105,7 +105,7 @@ public final class RunIndex {
   private volatile boolean stopped;
   private volatile boolean complete;
 
-  /** Whether something has happened that the queue had no room for. */
+  /** Whether an event was dropped because the queue was full. */
   private volatile boolean missed;
 
   private volatile long read;
@@ -114,20 +114,20 @@ public final class RunIndex {
   /** Replaced together with {@link #table} when the state is read again. */
   private volatile IndexBudget budget;
 
-  /** Whether the present pass of a build has discarded events. Confined to the index thread, like the next field. */
+  /** Whether the current pass of a build has discarded events. Confined to the index thread, like the next field. */
   private boolean shedNews;
 
   /** How many events may wait before a build tries to discard some. */
   private int shedAbove;
 
-  /** The greatest number of a run that the apply thread has told of. */
+  /** The highest run number that the apply thread has reported. */
   private long newest;
 
   /**
-   * An index of what {@code reader} reads.
+   * Creates an inactive index of the runs in {@code reader}.
    *
-   * @param budgetBytes how much heap it may take
-   * @param nowMs from when on it counts what happens
+   * @param budgetBytes the maximum heap size of the index
+   * @param nowMs when the activity counts start
    */
   public RunIndex(String node, StateReader reader, Searchable searchable, long budgetBytes, long nowMs) {
     this.node = node;
@@ -141,7 +141,7 @@ public final class RunIndex {
 
   // ------------------------------------------------------------------------------------ the apply thread
 
-  /** Hears of an event. */
+  /** Counts an applied event and, if the index is active, queues it for the index thread. */
   public void applied(Applied event) {
     recent.applied(event);
     if (news == null) {
@@ -149,7 +149,7 @@ public final class RunIndex {
     }
     switch (event) {
       case Applied.Started started when started.created() -> began(started.info());
-      // Restarted runs begin so, with a part of their journal.
+      // A restarted run first appears as a wake-up, with part of its journal already present.
       case Applied.Woken woken when woken.info().run() > newest -> began(woken.info());
       case Applied.Ended ended ->
           tell(
@@ -177,7 +177,7 @@ public final class RunIndex {
     }
   }
 
-  /** The state was replaced by another one. */
+  /** Schedules a rebuild after the state has been replaced by a snapshot. */
   public void replaced() {
     if (news != null) {
       complete = false;
@@ -188,7 +188,7 @@ public final class RunIndex {
   private void tell(News event) {
     LinkedBlockingQueue<News> queue = news;
     if (queue != null) {
-      // Beyond the bound all that counts is that something was missed.
+      // If the queue is full, only record the overflow. The index is then rebuilt.
       int before = waiting.getAndIncrement();
       if (before < maxNews || event instanceof News.Asked) {
         queue.add(event);
@@ -205,7 +205,7 @@ public final class RunIndex {
         failure, searchable.indexed(info), info.version(), release);
   }
 
-  // ------------------------------------------------------------------------------------- the own thread
+  // ----------------------------------------------------------------------------------- the index thread
 
   private synchronized void begin() {
     if (news == null && !stopped) {
@@ -224,7 +224,8 @@ public final class RunIndex {
       boolean built = true;
       while (queue != null && !stopped) {
         batch.add(queue.take());
-        // What has come while the state was read is taken in together, since it may not be in order.
+        // Process all events that arrived during a build in one batch, because they may be out of order with the
+        // table.
         int _ = queue.drainTo(batch, built ? Integer.MAX_VALUE : MAX_BATCH);
         waiting.addAndGet(-batch.size());
         boolean again = missed;
@@ -257,16 +258,19 @@ public final class RunIndex {
         batch.clear();
       }
     } catch (InterruptedException e) {
-      // The node closes.
+      // The node is shutting down.
     } catch (RuntimeException e) {
       if (!stopped) {
         complete = false;
-        LOG.error("{}: the index of runs has failed; lists lack runs until the node is started again", node, e);
+        LOG.error("{}: the run index has failed; run lists will be incomplete until the node is restarted", node, e);
       }
     }
   }
 
-  /** While the state was read, some runs that have begun were seen, and others that are older were not. */
+  /**
+   * Inserts started runs that belong before the last row. A build may see some runs that start during it but miss
+   * older ones.
+   */
   private void sortInOlder(List<News> batch) {
     List<RunTable.Row> older = new ArrayList<>();
     for (News event : batch) {
@@ -282,7 +286,10 @@ public final class RunIndex {
     }
   }
 
-  /** This thread alone changes tables, so searches go on in the present one while it makes another. */
+  /**
+   * Swaps in another table. Only the index thread modifies tables, so searches continue on the current one while it
+   * builds the next.
+   */
   private void replace(RunTable other) {
     lock.writeLock().lock();
     try {
@@ -292,7 +299,7 @@ public final class RunIndex {
     }
   }
 
-  /** Adds the runs that have begun. */
+  /** Appends the runs that have started. */
   private void begin(List<News> batch) {
     for (News event : batch) {
       if (event instanceof News.Began began && table.isNext(began.info().run())) {
@@ -301,7 +308,7 @@ public final class RunIndex {
     }
   }
 
-  /** Returns whether the state has to be read again. */
+  /** Applies an event to the table. Returns whether the index must be rebuilt. */
   private boolean take(News event) {
     switch (event) {
       case News.Over over -> table.ended(over.run(), over.status(), over.atMs(), over.failure(), over.release());
@@ -338,7 +345,7 @@ public final class RunIndex {
     RunTable sorted = found.sorted();
     replace(sorted);
     complete = true;
-    LOG.info("{}: {} runs are indexed, after {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+    LOG.info("{}: indexed {} runs in {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
   }
 
   /** Adds the runs from {@code minRun} up to {@code endRun} to a table. Returns that table, or a trimmed copy. */
@@ -414,21 +421,21 @@ public final class RunIndex {
         try {
           yield FailureTexts.of(reader.result(info, head));
         } catch (IllegalStateException removed) {
-          // It is about to be told that the run is gone.
+          // The run has just been deleted; its removal event follows.
           yield "";
         }
       }
     };
   }
 
-  /** Ends the thread. */
+  /** Stops the index thread. */
   public void close() {
     stopped = true;
     Thread running = thread;
     if (running != null) {
       running.interrupt();
       try {
-        // It reads the store, which is closed next.
+        // The thread reads the store, which is closed next.
         running.join(CLOSE_MS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -438,7 +445,9 @@ public final class RunIndex {
 
   // --------------------------------------------------------------------------------------- any thread
 
-  /** Waits until everything that was applied before is in the index, unless it is being built for longer. */
+  /**
+   * Starts the index if necessary, and waits up to {@link #PATIENCE_MS} until it contains everything applied so far.
+   */
   private void catchUp() {
     begin();
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
@@ -446,12 +455,12 @@ public final class RunIndex {
     done.completeOnTimeout(null, PATIENCE_MS, TimeUnit.MILLISECONDS).join();
   }
 
-  /** What the index is made of at present. */
+  /** Returns the size of the index and whether it is complete. */
   public IndexState state() {
     return state(RunSearch.ALL);
   }
 
-  /** The same, as far as it concerns a search. */
+  /** Returns the state of the index for a search. Omitted runs count only if they could match it. */
   private IndexState state(RunSearch search) {
     IndexBudget limit = budget;
     if (!complete) {
@@ -466,9 +475,9 @@ public final class RunIndex {
   /**
    * Finds a page of runs.
    *
-   * @param look reads each of them, and judges what the index does not know
-   * @param judges whether it may refuse some: then they are not all counted
-   * @param isFull whether the page has to end after the runs that were read, however few of them belong to it
+   * @param look loads each candidate, and evaluates the conditions that the index cannot
+   * @param judges whether {@code look} may filter out candidates; if so, the total is not counted
+   * @param isFull whether the page must end after the runs read so far, however few of them matched
    */
   public RunMatches search(RunSearch search, Look look, boolean judges, BooleanSupplier isFull) {
     catchUp();
@@ -529,7 +538,7 @@ public final class RunIndex {
     }
   }
 
-  /** How many runs there are, and what has happened in the last seconds. */
+  /** Returns the run counts, and the activity of the last {@code seconds}. */
   public RunStatistics statistics(int seconds, long nowMs) {
     catchUp();
     lock.readLock().lock();
@@ -549,11 +558,11 @@ public final class RunIndex {
   // ---------------------------------------------------------------------------------------- the last hour
 
   /**
-   * Counts what is applied, by seconds of the group's clock, for the last hour. The apply thread writes, at the cost of an
-   * addition; others read what is there.
+   * Per-second counts of applied events for the last hour, by the group's clock. The apply thread writes them at the
+   * cost of one addition; other threads read them without locking.
    */
   private static final class RecentCounts {
-    /** The present second is counted too, and told when it is over. */
+    /** One extra bucket holds the current second, which is reported only once it is over. */
     private static final int SECONDS = RunStatistics.MAX_SECONDS + 1;
 
     private static final int STARTS = 0;
@@ -562,7 +571,7 @@ public final class RunIndex {
     private static final int EFFECTS = 3;
     private static final int KINDS = 4;
 
-    /** The present second takes the place of the oldest. */
+    /** A ring buffer: the current second overwrites the oldest. */
     private final AtomicIntegerArray counts = new AtomicIntegerArray(SECONDS * KINDS);
 
     private final long sinceMs;
@@ -575,7 +584,7 @@ public final class RunIndex {
       newest = nowMs / 1000;
     }
 
-    /** When it began to count. */
+    /** When counting started. */
     long sinceMs() {
       return sinceMs;
     }
@@ -623,7 +632,7 @@ public final class RunIndex {
       return (int) Math.floorMod(second, (long) SECONDS) * KINDS + kind;
     }
 
-    /** The seconds that were over at {@code nowMs}, oldest first. */
+    /** Returns the counts of the last complete seconds before {@code nowMs}, oldest first. */
     List<Second> last(int seconds, long nowMs) {
       long last = newest;
       long now = Math.max(last, nowMs / 1000);
@@ -641,7 +650,7 @@ public final class RunIndex {
       return found;
     }
 
-    /** The second with which {@link #last} begins. */
+    /** Returns the start time of the first second that {@link #last} returns. */
     long firstMs(int seconds, long nowMs) {
       return (Math.max(newest, nowMs / 1000) - seconds) * 1000;
     }

@@ -14,13 +14,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one has to know of each run to find it, in columns: about 85 bytes a run, and a million of them are looked through in a few
- * milliseconds. Rows are in the order of the runs' numbers, which is that of their starts.
+ * A columnar table of the searchable attributes of runs. A row takes about 85 bytes, and a million rows can be scanned
+ * in a few milliseconds. Rows are ordered by run number, which is also their start order.
  *
- * <p>Not safe for use by several threads.
+ * <p>Not thread-safe.
  */
 final class RunTable {
-  /** In place of a status: the run is not kept any more. */
+  /** The status value of a deleted row. */
   private static final byte GONE = -1;
 
   private static final RunStatus[] STATUSES = RunStatus.values();
@@ -32,7 +32,7 @@ final class RunTable {
   /** The sum of the columns that every row has. */
   private static final int ROW_BYTES = 4 * Long.BYTES + 4 * Integer.BYTES + 2 * Short.BYTES + 2;
 
-  /** A run that is to be found. */
+  /** The indexed attributes of one run. */
   record Row(
       long run,
       int slot,
@@ -46,7 +46,7 @@ final class RunTable {
       Map<String, String> values,
       int version,
       String release) {
-    /** A run that is open, or has a result, and nothing to be found by but its id. */
+    /** Creates a row without a failure or searchable values. */
     Row(long run, int slot, String id, String type, long startedMs, long parent, RunStatus status, long endedMs) {
       this(run, slot, id, type, startedMs, parent, status, endedMs, "", Map.of(), 1, "");
     }
@@ -61,27 +61,30 @@ final class RunTable {
   private int[] versions = new int[64];
   private byte[] statuses = new byte[64];
 
-  /** Of the service whose code has ended each run, by its number among the values. */
+  /** The application release whose code ended each run, as a number in {@link #valueTexts}. */
   private int[] releases = new int[64];
 
-  /** Whether a later run of the same id has followed, for each row. */
+  /** For each row, whether a later run with the same workflow ID has superseded it. */
   private boolean[] followed = new boolean[64];
 
-  /** The newest row of each id. */
+  /** The newest row of each workflow ID. */
   private final IdRows newest = new IdRows();
 
   private int[] failures = new int[64];
   private final FailureTexts failureTexts = new FailureTexts();
 
-  /** Numbers of searchable values, by their names; shorter than the table if the last rows have none. */
+  /**
+   * One column of value numbers per searchable name. A column may be shorter than the table if the last rows have no
+   * value.
+   */
   private final Map<String, int[]> values = new LinkedHashMap<>();
 
   private final ValueTexts valueTexts = new ValueTexts();
 
-  /** How many values have taken the place of others, whose texts may be those of no run any more. */
+  /** How many values have been overwritten. Their dictionary entries may now be unused. */
   private int replacedValues;
 
-  /** Where the id of a row ends; it begins where that of the row before ends. */
+  /** The end offset of each row's workflow ID in {@link #ids}; an ID starts where the previous one ends. */
   private int[] idEnds = new int[64];
 
   private byte[] ids = new byte[1024];
@@ -91,16 +94,16 @@ final class RunTable {
   private final Map<String, Short> typeNumbers = new HashMap<>();
   private final List<String> typeNames = new ArrayList<>();
 
-  /** By type and status. */
+  /** Run counts by type and status. */
   private long[][] counts = new long[0][];
 
-  /** The same of the newest runs of their ids. */
+  /** Like {@link #counts}, but only for the newest run of each workflow ID. */
   private long[][] newestCounts = new long[0][];
 
-  /** How many runs have ended without a result. */
+  /** Counts of the runs that ended with a failure. */
   private final Map<Ended, Ends> failed = new HashMap<>();
 
-  /** What runs that have ended without a result have in common. */
+  /** The key by which failed runs are counted. */
   private record Ended(int type, int status, int failure) {}
 
   private static final class Ends {
@@ -108,12 +111,12 @@ final class RunTable {
     long newest;
   }
 
-  /** How many rows there are, with those that are gone. */
+  /** The number of rows, including deleted ones. */
   int size() {
     return size;
   }
 
-  /** How many runs there are. */
+  /** The number of rows that are not deleted. */
   int live() {
     return size - gone;
   }
@@ -125,22 +128,22 @@ final class RunTable {
         + (long) FAILURE_BYTES * failureTexts.size();
   }
 
-  /** Whether most rows stand for nothing any more. */
+  /** Whether enough rows are deleted, or values overwritten, to make compaction worthwhile. */
   boolean isSparse() {
     return gone > 10_000 && gone > size / 2 || replacedValues > 1_000_000 && replacedValues > size;
   }
 
-  /** Whether a run's number is greater than all others, so that it may simply follow them. */
+  /** Whether a run's number is greater than all others, so that appending it keeps the table sorted. */
   boolean isNext(long run) {
     return size == 0 || run > runs[size - 1];
   }
 
-  /** Whether a run is there, or was. */
+  /** Whether the table has a row for the run, even a deleted one. */
   boolean has(long run) {
     return Arrays.binarySearch(runs, 0, size, run) >= 0;
   }
 
-  /** Adds a run. If it is not the next one, the table has to be {@link #sorted} before it is used. */
+  /** Appends a run. Unless {@link #isNext} holds for it, the table must be {@link #sorted} before it is used. */
   void append(Row row) {
     byte[] id = row.id().getBytes(StandardCharsets.UTF_8);
     room(id.length);
@@ -181,7 +184,7 @@ final class RunTable {
     column[row] = valueTexts.number(json);
   }
 
-  /** A searchable value of a run has changed; an empty text stands for none. */
+  /** Updates a searchable value of a run. An empty string clears it. */
   void changed(long run, String name, String json) {
     int row = Arrays.binarySearch(runs, 0, size, run);
     if (row >= 0 && !isGone(row)) {
@@ -189,12 +192,15 @@ final class RunTable {
     }
   }
 
-  /** The numbers of all values of this name, or of {@link RunSearch#RELEASE}; they may be fewer than there are rows. */
+  /**
+   * Returns the column of value numbers for a name, or for {@link RunSearch#RELEASE}. It may be shorter than the
+   * table.
+   */
   int[] values(String name) {
     return name.equals(RunSearch.RELEASE) ? releases : values.getOrDefault(name, NO_VALUES);
   }
 
-  /** All values, by their names. */
+  /** Returns the columns of all searchable names. */
   Collection<int[]> values() {
     return values.values();
   }
@@ -203,7 +209,7 @@ final class RunTable {
     return valueTexts;
   }
 
-  /** A row is, or is no longer, one of those that are counted. */
+  /** Adds a row to the counts (1) or subtracts it (-1). */
   private void count(int row, int more) {
     if (!isGone(row)) {
       counts[types[row]][statuses[row]] += more;
@@ -218,7 +224,7 @@ final class RunTable {
     }
   }
 
-  /** Another run has taken the place of one. */
+  /** Marks a row as superseded by a later run with the same workflow ID. */
   private void follow(int row) {
     count(row, -1);
     followed[row] = true;
@@ -250,7 +256,7 @@ final class RunTable {
   private short type(String name) {
     Short known = typeNumbers.get(name);
     if (known == null) {
-      // More types than there are numbers share the last one's, and are told apart by the state.
+      // If the numbers run out, further types share the last one and must be distinguished by reading the state.
       known = (short) Math.min(typeNames.size(), Short.MAX_VALUE);
       typeNumbers.put(name, known);
       if (typeNames.size() < Short.MAX_VALUE) {
@@ -264,7 +270,7 @@ final class RunTable {
     return known;
   }
 
-  /** The run has ended, for the reason {@code failure} if it has no result, and by the code of a release, if that is known. */
+  /** Records the end of a run. {@code failure} is empty if it has none, and {@code release} if it is unknown. */
   void ended(long run, RunStatus status, long atMs, String failure, String release) {
     int row = Arrays.binarySearch(runs, 0, size, run);
     if (row >= 0 && !isGone(row)) {
@@ -277,7 +283,7 @@ final class RunTable {
     }
   }
 
-  /** The run is not kept any more. */
+  /** Marks a run's row as deleted. */
   void remove(long run) {
     removeRow(Arrays.binarySearch(runs, 0, size, run));
   }
@@ -291,12 +297,12 @@ final class RunTable {
     }
   }
 
-  /** The same runs in the order of their numbers, each once, without those that are gone. */
+  /** Returns a copy that is sorted by run number, without deleted rows. */
   RunTable sorted() {
     return sortedWith(List.of());
   }
 
-  /** The same with some that are not in the table yet. */
+  /** Like {@link #sorted}, but adds rows that are not in the table yet. */
   RunTable sortedWith(List<Row> more) {
     long[] numbers = new long[live() + more.size()];
     int count = 0;
@@ -309,7 +315,7 @@ final class RunTable {
       numbers[count++] = row.run();
     }
     Arrays.sort(numbers);
-    // Those that are not in the table follow its rows.
+    // The additional rows are numbered after the table's own.
     int[] rows = new int[count];
     for (int row = 0; row < size; row++) {
       if (!isGone(row)) {
@@ -323,14 +329,14 @@ final class RunTable {
     for (int row : rows) {
       sorted.append(row < size ? row(row) : more.get(row - size));
       if (row < size && followed[row]) {
-        // What has followed it may be gone by now: that makes it no newer.
+        // The row stays superseded even if its successor has been deleted.
         sorted.follow(sorted.size - 1);
       }
     }
     return sorted;
   }
 
-  /** A row as a whole. */
+  /** Returns all attributes of a row. */
   Row row(int row) {
     Map<String, String> held = new LinkedHashMap<>();
     values.forEach(
@@ -354,7 +360,7 @@ final class RunTable {
         releases[row] == ValueTexts.NONE ? "" : SearchValues.text(valueTexts.text(releases[row])));
   }
 
-  /** Whether the run's id means this one. */
+  /** Whether the row is the newest run of its workflow ID. */
   boolean isNewest(int row) {
     return !followed[row];
   }
@@ -384,13 +390,13 @@ final class RunTable {
     return parents[row];
   }
 
-  /** The number of a status: known to this process alone, and stored nowhere. */
+  /** Returns the number of a status. It is local to this process and never stored. */
   @SuppressWarnings("EnumOrdinal")
   static int number(RunStatus status) {
     return status.ordinal();
   }
 
-  /** Whether the run's status is one of these, as bits. */
+  /** Whether the run's status is in the bit mask. */
   boolean hasStatus(int row, int bits) {
     return (1 << statuses[row] & bits) != 0;
   }
@@ -414,7 +420,7 @@ final class RunTable {
     return known == null ? -1 : known;
   }
 
-  /** Where each type stands in the order of names. */
+  /** Returns each type's rank in name order, indexed by type number. */
   int[] typeRanks() {
     List<String> sorted = typeNames.stream().sorted().toList();
     return typeNames.stream().mapToInt(sorted::indexOf).toArray();
@@ -424,18 +430,17 @@ final class RunTable {
     return row == 0 ? 0 : idEnds[row - 1];
   }
 
-  /** Whether the run's id begins so. */
   boolean idStartsWith(int row, byte[] prefix) {
     int from = idStart(row);
     return idEnds[row] - from >= prefix.length && Arrays.equals(ids, from, from + prefix.length, prefix, 0, prefix.length);
   }
 
-  /** Whether the run's id has a part, which is in lower case. */
+  /** Whether the workflow ID contains the lower-case {@code part}, ignoring ASCII case. */
   boolean idHas(int row, byte[] part) {
     return has(ids, idStart(row), idEnds[row], part);
   }
 
-  /** Whether a text, whatever its case, has a part that is in lower case. */
+  /** Whether a range of bytes contains the lower-case {@code part}, ignoring ASCII case. */
   static boolean has(byte[] text, int start, int end, byte[] part) {
     for (int from = start; from <= end - part.length; from++) {
       int i = 0;
@@ -449,12 +454,12 @@ final class RunTable {
     return false;
   }
 
-  /** Of letters without accents: others have to be written as they are. */
+  /** Converts an ASCII letter to lower case. All other characters are matched case-sensitively. */
   static byte lower(byte one) {
     return one >= 'A' && one <= 'Z' ? (byte) (one + 32) : one;
   }
 
-  /** The number of its error in the {@link #failureTexts}. */
+  /** The number of the run's failure in {@link #failureTexts}. */
   int failure(int row) {
     return failures[row];
   }
@@ -463,12 +468,12 @@ final class RunTable {
     return failureTexts;
   }
 
-  /** Compares ids as bytes. */
+  /** Compares the workflow IDs of two rows as unsigned bytes. */
   int compareIds(int row, int other) {
     return Arrays.compareUnsigned(ids, idStart(row), idEnds[row], ids, idStart(other), idEnds[other]);
   }
 
-  /** Compares an id with another text. */
+  /** Compares a row's workflow ID with {@code id} as unsigned bytes. */
   int compareId(int row, byte[] id) {
     return Arrays.compareUnsigned(ids, idStart(row), idEnds[row], id, 0, id.length);
   }
@@ -478,16 +483,16 @@ final class RunTable {
     return counts(counts);
   }
 
-  /** How many newest runs of their ids there are of each type and status. */
+  /** Like {@link #counts()}, but only for the newest run of each workflow ID. */
   List<Count> newestCounts() {
     return counts(newestCounts);
   }
 
   /**
-   * How many runs there are of some statuses, without a look at each.
+   * Returns the number of runs with the given statuses, without scanning the rows.
    *
    * @param type -1 for all types
-   * @param onlyNewest whether only the newest run of each id counts
+   * @param onlyNewest whether only the newest run of each workflow ID counts
    */
   long count(int type, int statusBits, boolean onlyNewest) {
     long[][] counted = onlyNewest ? newestCounts : counts;
@@ -500,7 +505,10 @@ final class RunTable {
     return sum;
   }
 
-  /** How many of the same runs have ended with each of the {@link #failureTexts}. */
+  /**
+   * Returns the number of runs for each entry of {@link #failureTexts}, filtered as in
+   * {@link #count(int, int, boolean)}.
+   */
   long[] failures(int type, int statusBits, boolean onlyNewest) {
     long[] sums = new long[failureTexts.size()];
     failed.forEach(
@@ -530,16 +538,16 @@ final class RunTable {
     return found;
   }
 
-  /** Finds the newest row of an id: a hash table of rows, with open addressing. */
+  /** An open-addressing hash table from each workflow ID to its newest row. */
   private final class IdRows {
     private static final int NONE = 0;
 
-    /** Row numbers from 1 on. At most two thirds are filled. */
+    /** Row numbers plus one. At most two thirds full. */
     private int[] rows = new int[64];
 
     private int filled;
 
-    /** A row takes the place of the one with the same id, which is returned; negative if there was none. */
+    /** Makes a row the newest for its workflow ID. Returns the previous row; negative if there was none. */
     int put(int row) {
       if (filled * 3L > rows.length * 2L) {
         int[] before = rows;
@@ -557,7 +565,7 @@ final class RunTable {
       return before;
     }
 
-    /** Where the id of a row is, or would be. */
+    /** Returns the bucket that holds a row's workflow ID, or the empty bucket where it belongs. */
     private int place(int row) {
       int place = hash(row) & rows.length - 1;
       while (rows[place] != NONE && compareIds(rows[place] - 1, row) != 0) {
@@ -571,7 +579,7 @@ final class RunTable {
       for (int i = idStart(row); i < idEnds[row]; i++) {
         hash = 31 * hash + ids[i];
       }
-      // Ids that are numbered would lie side by side.
+      // Mix the bits; otherwise sequentially numbered IDs would cluster.
       hash *= 0x9E3779B9;
       return hash ^ hash >>> 15;
     }

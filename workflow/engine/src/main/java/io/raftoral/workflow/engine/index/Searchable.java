@@ -16,8 +16,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What runs are found by besides their ids: values that their types name. They are read from variables, headers and inputs, which the
- * state has anyway. Any thread.
+ * Reads the searchable values that a run's type declares. They come from variables, headers and inputs, so they need
+ * no extra replicated state. Thread-safe.
  */
 public final class Searchable {
   private final StateReader reader;
@@ -26,10 +26,10 @@ public final class Searchable {
   private final Envelopes envelopes;
 
   /**
-   * Reads values from the state.
+   * Creates a reader of searchable values.
    *
-   * @param names of what the runs of a type are found by
-   * @param allNames those of all types
+   * @param names returns the searchable names of a type
+   * @param allNames the searchable names of all types
    * @param envelopes used only to find out which fields an encrypted input has
    */
   public Searchable(StateReader reader, Function<String, List<String>> names, Collection<String> allNames, Envelopes envelopes) {
@@ -39,22 +39,25 @@ public final class Searchable {
     this.allNames = allNames;
   }
 
-  /** Whether all runs are found by their ids alone. */
+  /** Whether no type declares a searchable name. */
   boolean isEmpty() {
     return allNames.isEmpty();
   }
 
-  /** Whether any type names it, or it is {@link RunSearch#RELEASE}. A condition on it is about the runs of these types alone. */
+  /**
+   * Whether any type declares the name as searchable, or it is {@link RunSearch#RELEASE}. A condition on such a name
+   * matches only runs of the declaring types.
+   */
   public boolean has(String name) {
     return name.equals(RunSearch.RELEASE) || allNames.contains(name);
   }
 
-  /** Whether the runs of a type are found by it. */
+  /** Whether the type declares the name as searchable. */
   boolean has(String type, String name) {
     return names.apply(type).contains(name);
   }
 
-  /** Those of a run, as JSON by name. */
+  /** Returns the searchable values of a run as JSON, by name. */
   public Map<String, String> of(RunInfo info) {
     List<String> wanted = names.apply(info.type());
     if (wanted.isEmpty()) {
@@ -123,7 +126,7 @@ public final class Searchable {
     }
   }
 
-  /** One of them, null if the run has none of that name. */
+  /** Returns one searchable value as JSON; null if the run has none of that name. */
   public @Nullable String of(RunInfo info, String name) {
     if (name.equals(RunSearch.RELEASE)) {
       RunHead head = reader.headOrNull(info.slot(), info.run());

@@ -6,16 +6,19 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * Searchable values as texts with numbers: what many runs have in common is kept once, in some 20 bytes and its own. Not safe for use by
- * several threads.
+ * A dictionary that assigns a number to each distinct searchable value. A value is stored once, however many runs
+ * share it, with about 20 bytes of overhead. Not thread-safe.
  */
 final class ValueTexts {
-  /** Of runs that have no value. */
+  /** The number for runs without a value. */
   static final int NONE = 0;
 
   private byte[] bytes = new byte[1024];
 
-  /** Where each text ends; it begins where the one before ends. The first is that of {@link #NONE}. */
+  /**
+   * The end offset of each value in {@link #bytes}; a value starts where the previous one ends. Index 0 is
+   * {@link #NONE}.
+   */
   private int[] ends = new int[64];
 
   private int size = 1;
@@ -23,19 +26,22 @@ final class ValueTexts {
   /** The number of {@link EncryptedFields#MARKER}; negative until a value is encrypted. */
   private int encrypted = -1;
 
-  /** A hash table of numbers, with open addressing. At most two thirds are filled. */
+  /** An open-addressing hash table of value numbers, at most two thirds full. */
   private int[] numbers = new int[64];
 
   int size() {
     return size;
   }
 
-  /** The heap that the texts take. */
+  /** The heap size of the dictionary. */
   long bytes() {
     return bytes.length + (long) Integer.BYTES * (ends.length + numbers.length);
   }
 
-  /** The number of a text; {@link #NONE} of an empty one, and of one for which there is no room. */
+  /**
+   * Returns the number of a value, adding it if it is new. Returns {@link #NONE} if the value is empty or the
+   * dictionary is full.
+   */
   int number(String json) {
     byte[] text = json.getBytes(StandardCharsets.UTF_8);
     if (text.length == 0) {
@@ -71,13 +77,13 @@ final class ValueTexts {
     return size - 1;
   }
 
-  /** Where a text is, or would be. */
+  /** Returns the bucket that holds a value, or the empty bucket where it belongs. */
   private int place(int[] table, byte[] in, int from, int to) {
     int hash = 0;
     for (int i = from; i < to; i++) {
       hash = 31 * hash + in[i];
     }
-    // Values that are numbered would lie side by side.
+    // Mix the bits; otherwise sequentially numbered values would cluster.
     hash *= 0x9E3779B9;
     int place = (hash ^ hash >>> 15) & table.length - 1;
     while (table[place] != NONE
@@ -95,13 +101,13 @@ final class ValueTexts {
     return number == NONE ? "" : new String(bytes, ends[number - 1], ends[number] - ends[number - 1], StandardCharsets.UTF_8);
   }
 
-  /** Whether a text has a part, which is in lower case; the quotes around it do not count. */
+  /** Whether a value contains the lower-case {@code part}, ignoring ASCII case and the enclosing quotes. */
   private boolean has(int number, byte[] part) {
     int quote = bytes[ends[number - 1]] == '"' ? 1 : 0;
     return RunTable.has(bytes, ends[number - 1] + quote, ends[number] - quote, part);
   }
 
-  /** Says of texts whether they match, and looks at each but once. */
+  /** A predicate on value numbers that caches its results, so that each value is tested only once. */
   final class Verdicts {
     private static final byte YES = 1;
     private static final byte NO = 2;
@@ -124,12 +130,12 @@ final class ValueTexts {
     }
   }
 
-  /** Which of them have a part, which is in lower case. */
+  /** Returns a matcher for the values that contain the lower-case {@code part}. */
   Verdicts with(byte[] part) {
     return new Verdicts(number -> has(number, part));
   }
 
-  /** Which of them meet a condition. */
+  /** Returns a matcher for the values that meet a condition. */
   Verdicts that(JsonMatch match) {
     return new Verdicts(number -> match.matches(Arrays.copyOfRange(bytes, ends[number - 1], ends[number])));
   }

@@ -1,7 +1,6 @@
 /**
- * What this node remembers to find runs quickly, and to show what happens: an index in memory, and counts of the last hour.
- * Nothing of it is replicated or stored. It follows from the applied state, and is built in the background with the first
- * search.
+ * An in-memory index for searching runs, and activity counts for the last hour. Neither is replicated or stored: both
+ * are derived from the applied state. The index is built in the background, starting with the first search.
  */
 @NullMarked
 package io.raftoral.workflow.engine.index;

@@ -1,23 +1,24 @@
 package io.raftoral.workflow.engine.owners;
 
 /**
- * How far a process is behind the leader in applying the log, as its questions for a permit show. Counted in time, since entries may be
- * small or huge: the leader notes what it has applied itself, and sees how long the process takes to get there.
+ * The leader's estimate of a process's apply lag, based on its lease renewal requests. The lag is measured in time,
+ * because entries vary widely in size: the leader notes its own applied index and measures how long the process takes
+ * to reach it.
  *
- * @param owedIndex what the leader had applied at {@code sinceNanos}
- * @param isClose whether the process has taken little time for that lately
- * @param reportedIndex the most that the process has applied
- * @param progressNanos when that last grew
+ * @param owedIndex the leader's applied index at {@code sinceNanos}
+ * @param isClose whether the process has recently reached that index within the catch-up threshold
+ * @param reportedIndex the highest applied index that the process has reported
+ * @param progressNanos when the process last made progress
  */
 record ApplyLag(long owedIndex, long sinceNanos, boolean isClose, long reportedIndex, long progressNanos) {
-  /** So many entries may be on their way to a process that is asked for the first time. */
+  /** On its first request, a process counts as caught up if it is at most this many entries behind. */
   private static final int ON_THEIR_WAY = 16;
 
   static ApplyLag first(long appliedIndex, long leadersIndex, long nowNanos) {
     return new ApplyLag(leadersIndex, nowNanos, appliedIndex + ON_THEIR_WAY >= leadersIndex, appliedIndex, nowNanos);
   }
 
-  /** After a further question; {@code closeNanos} is little time. */
+  /** Returns the lag after another request. A lag of up to {@code closeNanos} counts as caught up. */
   ApplyLag next(long appliedIndex, long leadersIndex, long nowNanos, long closeNanos) {
     boolean soon = nowNanos - sinceNanos <= closeNanos;
     long most = Math.max(appliedIndex, reportedIndex);

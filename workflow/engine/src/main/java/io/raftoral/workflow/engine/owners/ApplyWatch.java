@@ -11,15 +11,17 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Hands leadership over if this node leads and applies nothing while others do. {@link Grants} measures everybody against the leader, so
- * it never finds the leader itself behind; under a successor this process is silent, and loses its slots.
+ * Transfers leadership if the leader's apply thread is stalled while other nodes make progress. {@link Grants}
+ * measures apply lag relative to the leader, so it cannot detect that the leader itself is behind. The next leader
+ * treats this process as unresponsive and reassigns its slots.
  *
- * <p>The others' questions for a permit say how far they have applied. Leadership moves only if not a single entry was applied here for
- * {@link PermitTimes#stuckMs}, and only to a node that has applied more. So a leader that is merely slow stays, and leadership cannot go
- * round among nodes that all hang.
+ * <p>Lease renewal requests carry the sender's applied index. Leadership is transferred only if this node has applied
+ * no entry for {@link PermitTimes#stuckMs}, and only to a node that has applied more. A leader that is merely slow
+ * therefore stays, and leadership cannot circulate among nodes that are all stalled.
  *
- * <p>Roles reach the engine on the very thread that hangs, so the driver is asked whether this node leads: it may have been elected
- * meanwhile. Only for workflows that have owners, whose side effects need not be stopped before a transfer. Any thread.
+ * <p>Role changes reach the engine on the stalled apply thread, so this class asks the driver whether this node is the
+ * leader: it may have been elected during the stall. Used only when workflows have owners, because their side effects
+ * need not be stopped before a transfer. Thread-safe.
  */
 final class ApplyWatch {
   private static final Logger LOG = QueuedLog.of(ApplyWatch.class);
@@ -31,18 +33,18 @@ final class ApplyWatch {
   private volatile boolean stopped;
 
   // Guarded by this.
-  /** What was applied here when another node was first heard to be ahead, and when that was. */
+  /** This node's applied index when another node was first seen to be ahead; {@link #sinceNanos} is when that was. */
   private long standsAtIndex = -1;
 
   private long sinceNanos;
 
-  /** When a node that is ahead was last heard. */
+  /** When a request last arrived from a node that is ahead. */
   private long heardNanos;
 
-  /** The most that another node had applied while this one was given time. A successor with less may hang too. */
+  /** The highest applied index reported before the stall timeout expired. A successor below it may be stalled too. */
   private long furthestIndex;
 
-  /** The newest term in which this node began to hand over. */
+  /** The latest term in which this node started a transfer. */
   private long handedTerm;
 
   ApplyWatch(EngineRuntime runtime, PermitTimes times, Group group) {
@@ -51,17 +53,21 @@ final class ApplyWatch {
     this.group = group;
   }
 
-  /** Another process takes this node for the leader, which has applied everything up to {@code appliedIndex}. */
+  /** Checks a lease renewal request from another process against this node's {@code appliedIndex}. */
   void heard(Request.AskPermit question, long appliedIndex) {
     if (question.appliedIndex() > appliedIndex && isDue(question.appliedIndex(), appliedIndex) && !question.leaving()) {
       group.status(raft -> begin(raft, question.holder().node(), appliedIndex));
     }
   }
 
-  /** Notes that a node is ahead; returns whether it is time to hand over, and that node has come far enough. */
+  /**
+   * Records that another node is ahead. Returns whether the stall has timed out and that node is an eligible
+   * successor.
+   */
   private synchronized boolean isDue(long othersIndex, long appliedIndex) {
     long nowNanos = runtime.nanoTime();
-    // After a gap in the questions the whole process may have stood still, and the apply thread has had no chance yet.
+    // After a gap in the requests, the whole process may have been paused. Restart the timeout so that the apply
+    // thread gets a chance to run.
     if (appliedIndex != standsAtIndex || TimeUnit.NANOSECONDS.toMillis(nowNanos - heardNanos) > times.gapMs()) {
       standsAtIndex = appliedIndex;
       sinceNanos = nowNanos;
@@ -75,10 +81,11 @@ final class ApplyWatch {
   }
 
   private void begin(Status raft, long successor, long appliedIndex) {
-    // Only a leader has successors.
+    // The list of successors is empty unless this node is the leader.
     if (raft.successors().stream().anyMatch(peer -> peer.node() == successor) && isFirstIn(raft.term())) {
       LOG.warn(
-          "Node {} has applied nothing after index {} for {} ms, and hands leadership over to node {}: see the stack of its apply thread",
+          "Node {} has applied nothing after index {} for {} ms and is transferring leadership to node {}; "
+              + "check the stack trace of its apply thread",
           raft.node(), appliedIndex, times.stuckMs(), successor);
       ask(successor, raft.term());
     }
@@ -90,7 +97,10 @@ final class ApplyWatch {
     return first;
   }
 
-  /** A leader that has asked once gives no more permits in its term, so it asks the voters in turn until that term is over. */
+  /**
+   * Requests a transfer, and retries with each voter in turn until the term ends. After the first attempt, the leader
+   * grants no more leases in its term, so it must not give up.
+   */
   private void ask(long node, long term) {
     group.transferLeadership(node, term);
     runtime.schedule(
@@ -104,12 +114,15 @@ final class ApplyWatch {
                 }));
   }
 
-  /** This node has its turn too: if it is the last voter, that begins a new term. */
+  /**
+   * Returns the next voter in round-robin order. This node is included: if it is the only voter left, the transfer
+   * starts a new term.
+   */
   private static long after(long node, List<Long> voters) {
     return voters.stream().filter(voter -> voter > node).findFirst().orElse(voters.getFirst());
   }
 
-  /** Nobody is asked again. */
+  /** Stops retrying transfers. */
   void stop() {
     stopped = true;
   }

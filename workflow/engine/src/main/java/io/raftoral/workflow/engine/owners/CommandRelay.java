@@ -27,36 +27,38 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the commands of this process's workflows into the log, whoever leads.
+ * Forwards the commands of this process's workflows to the current leader, and retries them across leader changes.
  *
- * <p>To another node they travel in bundles, one at a time: what is proposed meanwhile goes with the next one, so a lone command
- * leaves at once and a busy node sends few messages.
+ * <p>Commands for a remote leader are sent in bundles, with one bundle in flight. Commands proposed in the meantime go
+ * into the next bundle, so a single command is sent immediately and a busy node sends few messages.
  *
- * <p>Rule <b>Once a term</b>: a command goes to the leader once a term, in order, and again only when an entry of a later term is
- * applied here and the command was not before it. Only then it is certain that it is lost: terms never decrease along a log. So an
- * election costs the workflows of a healthy owner nothing, and no command is applied twice. What was applied is recognised by its
- * bytes, in the order in which it was sent.
+ * <p>Rule <b>Once a term</b>: commands are submitted to the leader in order, once per term. A command is resubmitted
+ * only after this node has applied an entry of a later term without having applied the command. Only then is it
+ * certainly lost, because terms never decrease along the log. An election therefore does not disturb the workflows of
+ * a healthy owner, and no command is applied twice. Applied commands are recognized by their bytes, in the order in
+ * which they were sent.
  *
- * <p>Rule <b>Now or never</b>: what a client asks for goes into the log soon, or never. A node that was cut off for an hour would
- * otherwise start what the client has long had started elsewhere, once more if that run is forgotten by then.
+ * <p>Rule <b>Now or never</b>: a client's command expires unless it is sent promptly. Otherwise a node that was
+ * partitioned for an hour would start a workflow that the client has since started through another node, and the
+ * workflow would run twice if the first run had already been deleted.
  *
- * <p>Any thread, where not said. Listeners are told without the lock, and never from within {@link #propose}.
+ * <p>Thread-safe unless noted. Listeners are called without the lock, and never from within {@link #propose}.
  *
- * <p><b>Nobody who proposes waits for the lock.</b> Workflows propose with their run's lock held. If one of them waited, it would give
- * its carrier back and get the next one only after all side effects that compute just then; until then its run would stand still, and
- * so would whoever comes to that lock: the apply thread, and with it the node. So commands are left in {@link #arrivals}, and whoever has
- * the lock takes them from there once more after it has let go.
+ * <p><b>Proposers never block on the lock.</b> A workflow proposes while holding its run's lock. If it blocked, it
+ * would release its carrier thread and get another only after all currently CPU-bound side effects. That would stall
+ * the run and every thread that needs the run's lock, including the apply thread and thus the node. Proposers
+ * therefore add commands to {@link #arrivals}, and the lock holder checks that queue again after unlocking.
  */
 public final class CommandRelay {
-  /** Bytes and commands of one bundle; a single larger command is let through. */
+  /** The maximum size of a bundle. A single larger command is sent in a bundle of its own. */
   static final int MAX_BUNDLE_BYTES = 512 << 10;
 
   static final int MAX_BUNDLE = 4_096;
 
-  /** Bytes that may wait to be sent; beyond them commands are refused. */
+  /** The maximum size of all unsent commands. Further commands are refused. */
   static final long MAX_WAITING_BYTES = 64 << 20;
 
-  /** How soon a bundle is sent again that got no answer. */
+  /** The delay before an unacknowledged bundle is resent. */
   static final long AGAIN_MS = 20;
 
   private static final long NOT_APPENDED = Long.MAX_VALUE;
@@ -70,60 +72,63 @@ public final class CommandRelay {
   private final Holder self;
 
   /**
-   * Changes nothing: takes the place of a command that comes too late, in a bundle that the leader may have had before. Each process has
-   * its own, or what another one has given up would be taken for this one's.
+   * A no-op that replaces an expired command in a bundle that the leader may already have received. It is unique to
+   * this process, so that another process's expired command is not mistaken for a local one.
    */
   private final byte[] nothing;
 
-  /** Whether commands count in later terms, since workflows have owners. */
+  /** Whether commands remain valid in later terms, which is the case when workflows have owners. */
   private final BooleanSupplier outlastsTerms;
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Proposed, and not looked at. Any thread. */
+  /** Proposed commands that have not been moved to {@link #next} yet. Accessed without the lock. */
   private final Queue<Item> arrivals = new ConcurrentLinkedQueue<>();
 
-  /** In {@link #arrivals} and {@link #next}. Any thread. */
+  /** The size of the commands in {@link #arrivals} and {@link #next}. Accessed without the lock. */
   private final AtomicLong waitingBytes = new AtomicLong();
 
   private volatile boolean stopped;
 
   // Guarded by the lock.
 
-  /** Not sent in this term. */
+  /** Commands that have not been sent in this term. */
   private final ArrayDeque<Item> next = new ArrayDeque<>();
 
-  /** Sent in this term, in order; it is not known yet what became of them. */
+  /** Commands sent in this term, in order, whose result is not known yet. */
   private final ArrayDeque<Item> sent = new ArrayDeque<>();
 
   private @Nullable Bundle underWay;
   private long number;
   private RoleChange role = new RoleChange(0, Message.NOBODY, false);
 
-  /** Of the newest entry that was applied here. */
+  /** The term of the last applied entry. */
   private long appliedTerm;
 
   private long appliedIndex;
 
-  /** Whoever proposes a command that has to outlast the leader. */
+  /** A listener whose command is resubmitted after a leader change. */
   public interface Lasting extends ProposalListener {
-    /** Whether the command is still of use. Asked without locks, and with the relay's held. */
+    /** Whether the command is still needed. Must not take locks, because it is called with the relay's lock held. */
     boolean isWanted();
   }
 
-  /** A command, and what is known of it. */
+  /** A command and its delivery state. */
   private final class Item implements ProposalListener {
     final byte[] command;
     final ProposalListener listener;
     final long sinceNanos = runtime.nanoTime();
     volatile long index = NOT_APPENDED;
 
-    /** Whether it is certain that it is not in the log of this term, and it waits for the next one. */
+    /** Whether the command is known not to be in this term's log, and waits for the next term. */
     boolean returned;
 
     boolean applied;
 
-    /** Whether {@link #nothing} goes to the leader in its place, which may have had it before. */
+    /**
+     * Whether the command has expired, so that {@link #nothing} is sent instead. The leader may already have the
+     * original.
+     */
     boolean givenUp;
 
     Item(byte[] command, ProposalListener listener) {
@@ -150,14 +155,15 @@ public final class CommandRelay {
         return;
       }
       if (lock.isHeldByCurrentThread()) {
-        // From within the group's door: the listener's locks come before this one.
+        // Called from within Group.propose. Defer the callback: the listener's locks precede the relay's in the lock
+        // order.
         refuse(List.of(listener), reason);
       } else {
         listener.refused(reason, leader);
       }
     }
 
-    /** Looks whether these bytes are what became of it in the log. */
+    /** Sets {@link #applied} if the given bytes are this command, or the no-op that replaced it. */
     void compare(byte[] entry, int from, int to, List<ProposalListener> lost) {
       boolean replaced = givenUp && Arrays.equals(nothing, 0, nothing.length, entry, from, to);
       if (replaced) {
@@ -166,7 +172,7 @@ public final class CommandRelay {
       applied = replaced || Arrays.equals(command, 0, command.length, entry, from, to);
     }
 
-    /** Rule <b>Now or never</b>. */
+    /** Whether the command has expired under rule <b>Now or never</b>. */
     boolean isTooLate() {
       return runtime.nanoTime() - sinceNanos > times.permitMs() * NANOS_PER_MS && !isWanted();
     }
@@ -176,7 +182,7 @@ public final class CommandRelay {
     }
   }
 
-  /** What was sent together, to be told from others by its identity. */
+  /** Commands that are sent in one request. Compared by identity. */
   private static final class Bundle {
     final long term;
     final long number;
@@ -189,7 +195,7 @@ public final class CommandRelay {
     }
   }
 
-  /** Nothing is sent before {@link #role} names a leader. */
+  /** Creates a relay. It sends nothing until {@link #role} reports a leader. */
   public CommandRelay(
       EngineRuntime runtime,
       PermitTimes times,
@@ -203,16 +209,16 @@ public final class CommandRelay {
     this.group = group;
     this.courier = courier;
     this.self = self;
-    // Members of older releases apply it as well. Runs are numbered from 1, so none is ever called this.
+    // Older releases can apply this command too. Run numbers count up from 1, so no run ever has this number.
     nothing = CommandCodec.encode(new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));
     this.appliedTerm = appliedTerm;
     this.outlastsTerms = outlastsTerms;
   }
 
   /**
-   * Proposes a command.
+   * Proposes a command without blocking.
    *
-   * @param command not to be changed any more
+   * @param command must not be modified afterwards
    */
   public void propose(byte[] command, ProposalListener listener) {
     long before = waitingBytes.getAndAdd(command.length);
@@ -225,7 +231,7 @@ public final class CommandRelay {
     takeIn();
   }
 
-  /** Sends what was proposed, unless another thread has the lock: that one does, after it has let go. */
+  /** Sends newly proposed commands. If another thread holds the lock, that thread sends them after unlocking. */
   private void takeIn() {
     while (!arrivals.isEmpty() && !lock.isHeldByCurrentThread() && lock.tryLock()) {
       try {
@@ -254,7 +260,7 @@ public final class CommandRelay {
 
   // --------------------------------------------------------------------------------------------- with the lock
 
-  /** Sends what waits, if the leader is known and this node has applied an entry of its term. */
+  /** Sends the unsent commands, if the leader is known and this node has applied an entry of its term. */
   private void send() {
     for (Item item = arrivals.poll(); item != null; item = arrivals.poll()) {
       if (!stopped) {
@@ -314,7 +320,7 @@ public final class CommandRelay {
         failure -> answered(bundle, null));
   }
 
-  /** A bundle is repeated until it is answered, or a later term has begun. */
+  /** Resends a bundle until it is acknowledged or a later term begins. */
   private void bringAgain(Bundle bundle) {
     locked(
         () -> {
@@ -350,7 +356,7 @@ public final class CommandRelay {
         item.index = index;
         told.add(() -> item.listener.appended(bundle.term, index));
         if (!item.applied && index <= appliedIndex) {
-          // This node has got it with a snapshot, which does not say what became of it.
+          // This node received the entry as part of a snapshot, so the command's result is unknown.
           told.add(() -> item.listener.refused(Reason.NOT_LEADER, Message.NOBODY));
         } else if (!item.applied) {
           sent.addLast(item);
@@ -379,7 +385,7 @@ public final class CommandRelay {
 
   // ------------------------------------------------------------------------------------------ the apply thread
 
-  /** This is who leads. */
+  /** Records the current leader and term. */
   public void role(RoleChange change) {
     locked(
         () -> {
@@ -388,7 +394,7 @@ public final class CommandRelay {
         });
   }
 
-  /** These entries were applied, and all who had to know have been told. */
+  /** Matches applied entries with sent commands. Called after all other listeners have been notified of the batch. */
   public void applied(List<Committed> batch) {
     List<ProposalListener> lost = new ArrayList<>();
     locked(
@@ -429,7 +435,10 @@ public final class CommandRelay {
     }
   }
 
-  /** All that was sent before is decided: what was not applied is lost, and goes to the new leader if it is still of use. */
+  /**
+   * Starts a new term. Sent commands that have not been applied are lost; those still needed are queued for the new
+   * leader.
+   */
   private void termBegan(long term, List<ProposalListener> lost) {
     appliedTerm = term;
     number = 0;
@@ -451,8 +460,8 @@ public final class CommandRelay {
   }
 
   /**
-   * The state was replaced by one that contains everything up to {@code index}, an entry of {@code term}. What became of the commands
-   * in it is not known; whoever proposed them has begun anew.
+   * Handles a restored snapshot that ends at {@code index} and {@code term}. The results of the commands in it are
+   * unknown, and their proposers have already restarted from the new state.
    */
   public void restored(long index, long term) {
     List<ProposalListener> lost = new ArrayList<>();
@@ -468,7 +477,7 @@ public final class CommandRelay {
     refuse(lost, Reason.NOT_LEADER);
   }
 
-  /** Nothing is sent any more. */
+  /** Stops sending and discards pending commands. */
   public void stop() {
     stopped = true;
     locked(

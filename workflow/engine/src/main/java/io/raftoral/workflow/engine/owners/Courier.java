@@ -4,15 +4,18 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
 
-/** The way from one node's process to another's. A seam: production has the network, tests and the simulator their own. */
+/**
+ * Sends an owner's requests to another node. Production uses the network; tests and the simulator have their own
+ * implementations.
+ */
 @FunctionalInterface
 public interface Courier {
-  /** Reaches nobody: for nodes without others. */
-  Courier NONE = (node, request) -> CompletableFuture.failedFuture(new IllegalStateException("no way leads to node " + node));
+  /** A channel that fails every request, for nodes without peers. */
+  Courier NONE = (node, request) -> CompletableFuture.failedFuture(new IllegalStateException("no connection to node " + node));
 
   /**
-   * Asks another node. Fails if there is no response in time: half an election timeout, or up to the grace period for a lease
-   * renewal. The request may arrive all the same, also later.
+   * Sends a request to another node. Fails if there is no response in time: half an election timeout, or up to the
+   * grace period for a lease renewal. The request may still be delivered, even after the failure.
    */
   CompletableFuture<Answer> ask(long node, Request.OfOwner request);
 }

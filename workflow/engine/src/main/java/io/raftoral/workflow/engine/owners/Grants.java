@@ -31,24 +31,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The leader's end of each {@link Permit}: lets processes act that ask, hands the workflows of those that are silent to others, and
- * tells those who have too many to give some away.
+ * The leader's side of the owner lease protocol: grants each {@link Permit}, reassigns the slots of unresponsive
+ * owners, and asks owners with too many slots to hand some off.
  *
- * <p>The rules by which no two processes act for a workflow at a time (checked in {@code docs/spec}):
+ * <p>These rules, checked in {@code docs/spec}, ensure that no two processes execute a workflow concurrently:
  *
  * <ul>
- *   <li><b>Permit</b>: a question is answered only after a quorum has confirmed, in a round that begins after it, that this node
- *       still leads.
- *   <li><b>Silence</b>: slots are taken from a process only when its last question is longer ago than any permit lasts.
- *   <li><b>Patience</b>: a new leader does not know what its predecessor has answered, and counts everybody's silence from the last
- *       moment at which one of its voters followed a leader, or was one.
- *   <li><b>Hold</b>: from deciding to take a process's slots until that is applied, the process gets no answer.
- *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are taken only after the grace period, or when the process is gone.
+ *   <li><b>Permit</b>: a lease is granted only after a quorum has confirmed this node's leadership, in a round that
+ *       starts after the request arrived.
+ *   <li><b>Silence</b>: an owner's slots are revoked only when its last request is older than the longest possible
+ *       lease.
+ *   <li><b>Patience</b>: a new leader does not know which leases its predecessor granted. It assumes that all were
+ *       renewed at the last moment at which one of its voters followed a leader, or was one.
+ *   <li><b>Hold</b>: an owner gets no lease between the decision to revoke its slots and the application of that
+ *       decision.
+ *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are revoked only after the grace period, or when the
+ *       process is gone.
  * </ul>
  *
- * <p>Workflows stand still on a process that is behind with the log. So it gets none before it has {@linkplain ApplyLag caught up}, and
- * one that has some and stays far behind is not heard: its silence moves them. An owner with long-running effects is heard as long as
- * it makes progress.
+ * <p>Workflows stall on a process that lags in applying the log. A process therefore gets no slots until it has
+ * {@linkplain ApplyLag caught up}, and the renewals of an owner that stays far behind are refused, so that its slots
+ * are reassigned. An owner with long-running effects can renew as long as it makes progress.
  */
 final class Grants {
   private static final Logger LOG = QueuedLog.of(Grants.class);
@@ -56,7 +59,10 @@ final class Grants {
   private static final long NO_TERM = 0;
   private static final long NOT_APPENDED = Long.MAX_VALUE;
 
-  /** How many members, including the leader, must take a process for gone. One alone may just be behind a firewall rule. */
+  /**
+   * How many members, including the leader, must see a process as gone. A single one may just be blocked by a firewall
+   * rule.
+   */
   static final int WITNESSES = 2;
 
   private final EngineRuntime runtime;
@@ -71,18 +77,26 @@ final class Grants {
   private OwnerTable owners;
   private long term = NO_TERM;
 
-  /** The last moment at which another leader may have given a permit: then one of those followed it who elected this node. */
+  /**
+   * The latest time at which a previous leader may have granted a lease: when one of this node's voters last followed
+   * it.
+   */
   private long quietSinceNanos;
 
-  /** Since when this node leads. */
+  /** When this node became the active leader. */
   private long ledNanos;
 
-  /** The same of the newest term in which this node was elected, whether it has applied an entry of that or not. */
+  /**
+   * The value for {@link #quietSinceNanos} from the latest election won, even if no entry of that term is applied yet.
+   */
   private long electedNanos;
 
   private final Map<Holder, Heard> heard = new HashMap<>();
 
-  /** Whose slots are being taken, and where in the log that stands; {@link #NOT_APPENDED} if it is not known yet. */
+  /**
+   * The owners whose slots are being revoked, each with the log index of that command; {@link #NOT_APPENDED} if not
+   * known yet.
+   */
   private final Map<Holder, Long> taking = new HashMap<>();
 
   private GraceMarks marks;
@@ -92,26 +106,26 @@ final class Grants {
 
   private long appliedIndex;
 
-  /** Whether it is looked from time to time. */
+  /** Whether the periodic check is scheduled. */
   private boolean looking;
 
-  /** Whether the first table is on its way. */
+  /** Whether the initial owner table has been proposed. */
   private boolean founding;
 
-  /** What has to be confirmed before it is answered. */
+  /** A renewal request that waits for leadership to be confirmed. */
   private record Question(Holder holder, BitSet longRunning, CompletableFuture<Answer> answer) {}
 
-  /** The version of the table to which types were to be added last; 0 if that was refused. */
+  /** The table version for which adding types was last proposed; 0 if that proposal was refused. */
   private long addedFrom;
 
-  /** Questions that wait for others. */
+  /** Requests that are batched for the next leadership confirmation. */
   private List<Question> gathered = new ArrayList<>();
 
   /**
-   * What was heard of a process last.
+   * The latest accepted renewal request of a process.
    *
-   * @param answers how many it has got
-   * @param askedForType whether it was last told to give slots of a type
+   * @param answers how many leases the process has been granted in this term
+   * @param askedForType whether the last response asked it to hand off type-specific slots
    */
   private record Heard(long nanos, Request.AskPermit question, ApplyLag lag, long answers, boolean askedForType) {
     Heard answered(boolean forType) {
@@ -142,15 +156,15 @@ final class Grants {
   // ------------------------------------------------------------------------------------------ the apply thread
 
   /**
-   * This node was elected.
+   * Records that this node has won an election.
    *
-   * @param quietNanos for how long at least nobody had led then: so long ago no permit was confirmed any more
+   * @param quietNanos the minimum time for which there had been no leader, and thus no lease had been confirmed
    */
   synchronized void elected(long quietNanos) {
     electedNanos = runtime.nanoTime() - quietNanos;
   }
 
-  /** This node leads in {@code present}, and has applied an entry of that term; 0 if it does not. */
+  /** Sets the term in which this node is the leader and has applied an entry; 0 if there is none. */
   void leads(long present) {
     synchronized (this) {
       if (term == present) {
@@ -171,7 +185,7 @@ final class Grants {
     look();
   }
 
-  /** Looks after the table from now on, if this node leads and there is or may be one. */
+  /** Starts the periodic check of the owner table, if this node is the leader and a table exists or is wanted. */
   void look() {
     long present;
     synchronized (this) {
@@ -188,12 +202,10 @@ final class Grants {
     return owners.inForce() || policy.everyNode();
   }
 
-  /** The table has changed. */
   synchronized void applied(OwnerTable changed) {
     owners = changed;
   }
 
-  /** Everything up to {@code index} is applied. */
   synchronized void appliedUpTo(long index) {
     appliedIndex = index;
     marks.appliedUpTo(index);
@@ -210,14 +222,15 @@ final class Grants {
     BitSet longRunning;
     synchronized (this) {
       if (term == NO_TERM) {
-        return CompletableFuture.completedFuture(refused("this node does not lead"));
+        return CompletableFuture.completedFuture(refused("this node is not the leader"));
       }
       if (heard.keySet().stream().anyMatch(other -> other.node() == holder.node() && other.life() > holder.life())) {
-        return CompletableFuture.completedFuture(refused("a later process of node " + holder.node() + " has taken over"));
+        return CompletableFuture.completedFuture(refused("a newer process of node " + holder.node() + " has taken over"));
       }
       if (!policy.isMember(holder.node())) {
-        // It gets no entries any more, so it can neither go on with its workflows nor give them away: others take them.
-        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is no member"));
+        // A removed node receives no entries, so it can neither continue its workflows nor hand them off. Let its
+        // lease expire.
+        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is not a member"));
       }
       Heard before = heard.get(holder);
       long nowNanos = runtime.nanoTime();
@@ -228,7 +241,7 @@ final class Grants {
       // A backlog that clients cause must not abort long-running effects: their owner is refused only if it applies nothing at all.
       long behindSinceNanos = question.longRunning().isEmpty() ? lag.sinceNanos() : lag.progressNanos();
       if (nowNanos - behindSinceNanos > times.stuckMs() * NANOS_PER_MS && owners.holders().contains(holder) && hasHeir(holder)) {
-        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is far behind with the log"));
+        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is too far behind in applying the log"));
       }
       heard.put(holder, new Heard(nowNanos, question, lag, before == null ? 0 : before.answers, before != null && before.askedForType));
       asked = term;
@@ -281,7 +294,7 @@ final class Grants {
     return taken;
   }
 
-  /** Answers questions once a quorum has confirmed, in a round that begins now, that this node still leads. */
+  /** Responds to the requests once a quorum has confirmed this node's leadership, in a round that starts now. */
   private void confirm(List<Question> questions, long inTerm) {
     group.confirmLeadership(
         inTerm,
@@ -293,7 +306,7 @@ final class Grants {
 
           @Override
           public void failed() {
-            questions.forEach(each -> each.answer.complete(refused("no quorum has confirmed that this node leads")));
+            questions.forEach(each -> each.answer.complete(refused("no quorum has confirmed this node's leadership")));
           }
         });
   }
@@ -305,30 +318,36 @@ final class Grants {
   private synchronized Answer granted(Holder holder, BitSet longRunning, long asked) {
     Heard known = heard.get(holder);
     if (term != asked || known == null || taking.containsKey(holder)) {
-      return refused("the workflows of " + holder + " go to others");
+      return refused("the workflows of " + holder + " are being reassigned");
     }
     heard.put(holder, known.answered(known.askedForType));
     Placement.Gift gift = owners.inForce() ? gift(holder, known) : null;
     heard.put(holder, known.answered(gift != null && !gift.of().isEmpty()));
     boolean othersBusy = known.question.closing() && present(Request.AskPermit::busy).stream().anyMatch(other -> !other.equals(holder));
     BitSet grace = marks.grantable(longRunning, owners.marked());
-    // Some may have been taken since the request, and the process may not have applied that.
+    // Some slots may have been revoked since the request, and the process may not have applied that yet.
     grace.and(owners.slots(holder));
     return gift == null
         ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace)
         : new Answer.Permit(owners.version(), gift.slots(), gift.to(), gift.of(), othersBusy, grace);
   }
 
-  /** By turns, if there are both: effects of a type may run for hours in all of its slots. */
+  /**
+   * Returns the handoff to request from an owner; null if there is none. Alternates between type-specific and workflow
+   * ID slots if both must move, because effects may keep all slots of a type busy for hours.
+   */
   private Placement.@Nullable Gift gift(Holder giver, Heard known) {
-    // One that closes begins no effects, so no type may wait for another.
+    // A closing process starts no effects, so rotate through the types: none must wait for another to drain.
     long firstType = known.question.closing() ? known.answers / 2 : 0;
     Placement.Gift ofType = Placement.giftOfType(owners, giver, suited(Holder.NOBODY), firstType);
     Placement.Gift ofIds = ofType == null || known.askedForType ? Placement.gifts(owners, targets()).get(giver) : null;
     return ofIds == null ? ofType : ofIds;
   }
 
-  /** One that had better not act is better than nobody. */
+  /**
+   * Returns the candidates for each type's slots. Falls back to processes that are leaving but not closing, rather
+   * than leave slots unowned.
+   */
   private Placement.Suited suited(Holder gone) {
     return type -> {
       Predicate<Request.AskPermit> can = question -> !question.holder().equals(gone) && policy.canRun(question.holder().node(), type);
@@ -362,7 +381,7 @@ final class Grants {
     runtime.pulse(untilNext, () -> look(inTerm));
   }
 
-  /** Until the next process counts as silent, if it is not heard, or as long as there may be something else to do. */
+  /** Returns the delay until the next check: the check interval, or less if an owner times out sooner. */
   private long untilNextMs() {
     long silence = times.silenceMs() * NANOS_PER_MS;
     return owners.holders().stream()
@@ -373,8 +392,8 @@ final class Grants {
   }
 
   /**
-   * The first table: everything stays with this node, which acts for all in this term already. It needs its permit first, on which
-   * its side effects rest from then on.
+   * Proposes the initial owner table, which assigns all slots to this node: as leader, it already executes all
+   * workflows. Waits until this node has a lease, because its side effects depend on the lease from then on.
    */
   private void found() {
     Heard own = heard.get(self);
@@ -384,7 +403,9 @@ final class Grants {
     }
   }
 
-  /** Types that not every node can run get slots of their own. Proposed again if the table has changed without them. */
+  /**
+   * Proposes dedicated slots for types that only some nodes can run. Retries if the table has changed without them.
+   */
   private void addTypes() {
     List<TypeVersion> more = new ArrayList<>(policy.limitedTypes());
     more.removeAll(owners.types());
@@ -400,13 +421,13 @@ final class Grants {
       return;
     }
     if (!nobody && !heard.containsKey(holder) && runtime.nanoTime() - ledNanos < times.meetMs() * NANOS_PER_MS) {
-      return; // After a long election all seem silent.
+      return; // After a long election, every owner appears unresponsive.
     }
     Set<Holder> heirs = targets();
     heirs.remove(holder);
     List<Part> parts = Placement.inherited(owners, holder, heirs, suited(holder));
     if (runtime.nanoTime() - ledNanos < times.presentMs() * NANOS_PER_MS) {
-      // Nobody can run a type, it seems: whoever can may not have asked this leader yet.
+      // No node appears able to run the type, but one that can may not have contacted this leader yet.
       parts.removeIf(part -> part.to().equals(Holder.NOBODY));
     }
     if (!nobody && mayRelyOnGrace(holder)) {
@@ -471,7 +492,10 @@ final class Grants {
     return last == null ? sinceElection : Math.min(sinceElection, now - last.nanos);
   }
 
-  /** Who is to have workflows: all who are there, or this node alone if not every member wants it otherwise. */
+  /**
+   * Returns the processes that should own slots: all live ones that are not leaving, or only this one unless every
+   * member enables ownership.
+   */
   private Set<Holder> targets() {
     Set<Holder> present = present(question -> !question.leaving());
     if (!policy.everyNode()) {
@@ -480,14 +504,17 @@ final class Grants {
     return present;
   }
 
-  /** Those who are there and can take workflows, by what they have said last. */
+  /**
+   * Returns the live processes that can take slots and whose latest request matches {@code which}. Also evicts stale
+   * entries.
+   */
   private Set<Holder> present(Predicate<Request.AskPermit> which) {
     long now = runtime.nanoTime();
     Set<Holder> present = new TreeSet<>(Placement.BY_NODE);
     List<Holder> forgotten = new ArrayList<>();
     heard.forEach(
         (holder, last) -> {
-          // No earlier: the silence of a forgotten process counts from the election.
+          // Do not evict earlier: without an entry, a process's timeout counts from the election.
           if (now - last.nanos > Math.max(2 * times.silenceMs(), times.graceSilenceMs()) * NANOS_PER_MS) {
             forgotten.add(holder);
           } else if (last.answers > 0
@@ -503,7 +530,10 @@ final class Grants {
     return present;
   }
 
-  /** Changes the table, in this term or not at all. Both listeners are called with the lock, while the term lasts. */
+  /**
+   * Proposes a table change for this term only. Both callbacks run with the lock held, and only if the term has not
+   * changed.
+   */
   private void propose(List<Part> parts, List<TypeVersion> types, LongConsumer appended, Runnable refused) {
     propose(new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types), appended, refused);
   }
@@ -521,7 +551,8 @@ final class Grants {
 
           @Override
           public void refused(Reason reason, long leader) {
-            // The apply thread may hang, and not say that the term is over. Then all seem silent, and each look would propose again.
+            // A stalled apply thread never reports the end of the term. All owners would then appear unresponsive, and
+            // every check would propose again.
             told(reason == Reason.NOT_LEADER ? () -> leads(NO_TERM) : refused);
           }
 

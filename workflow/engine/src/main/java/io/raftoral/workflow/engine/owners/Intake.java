@@ -16,13 +16,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's end of each {@link CommandRelay}: takes the bundles of a process in their order, each once, and proposes what is in them.
- * Messages may be late, lost or repeated; a repeated bundle gets the answer that it had before. Any thread.
+ * The leader's side of each {@link CommandRelay}: accepts the bundles of a process in order, once each, and proposes
+ * their commands. Messages may be delayed, lost or duplicated; a duplicate bundle gets the original response.
+ * Thread-safe.
  */
 final class Intake {
   private final Group group;
 
-  /** Whether the table of owners names a process. */
+  /** Whether a process appears in the owner table. */
   private final Predicate<Holder> owns;
 
   // Guarded by this.
@@ -31,7 +32,7 @@ final class Intake {
 
   private static final long NO_TERM = 0;
 
-  /** The last bundle of a process. */
+  /** The last bundle accepted from a process. */
   private record Latest(long number, CompletableFuture<Answer> answer) {}
 
   Intake(Group group, Predicate<Holder> owns) {
@@ -39,7 +40,7 @@ final class Intake {
     this.owns = owns;
   }
 
-  /** This node leads in {@code present}, and has applied an entry of that term; 0 if it does not. */
+  /** Sets the term in which this node is the leader and has applied an entry; 0 if there is none. */
   synchronized void leads(long present) {
     if (term != present) {
       term = present;
@@ -52,17 +53,17 @@ final class Intake {
     Taking taking;
     synchronized (this) {
       if (term == NO_TERM || bundle.term() != term) {
-        return refused("this node does not lead term " + bundle.term());
+        return refused("this node is not the leader of term " + bundle.term());
       }
       if (isSuperseded(holder)) {
-        return refused("a later process of node " + holder.node() + " has taken over");
+        return refused("a newer process of node " + holder.node() + " has taken over");
       }
       Latest same = latest.get(holder);
       if (same != null && same.number == bundle.number()) {
         return same.answer.copy();
       }
       if (bundle.number() != (same == null ? 0 : same.number) + 1) {
-        return refused("bundle " + bundle.number() + " of node " + holder.node() + " is not the next one");
+        return refused("bundle " + bundle.number() + " of node " + holder.node() + " is out of sequence");
       }
       taking = new Taking(holder.node(), bundle.commands().size());
       remember(holder, new Latest(bundle.number(), taking.answer));
@@ -73,7 +74,10 @@ final class Intake {
     return taking.answer.copy();
   }
 
-  /** The table has the last word: a node that has lost its disk may come back with a lower life than it had. */
+  /**
+   * Whether a newer process of the same node has sent a bundle. The owner table takes precedence, because a node that
+   * has lost its disk may return with a lower generation.
+   */
   private boolean isSuperseded(Holder holder) {
     for (Holder other : latest.keySet()) {
       if (other.node() == holder.node() && other.life() > holder.life()) {
@@ -93,7 +97,7 @@ final class Intake {
     return CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, why));
   }
 
-  /** What becomes of the commands of a bundle. From the first one that is refused on, all others are. */
+  /** Collects the proposal results of a bundle. Once a command is refused, all later ones are refused too. */
   private static final class Taking implements ProposalListener {
     final CompletableFuture<Answer> answer = new CompletableFuture<>();
 

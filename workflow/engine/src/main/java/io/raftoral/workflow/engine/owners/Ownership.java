@@ -20,13 +20,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For which workflows this process acts. Rule <b>Active</b>: that follows from what was applied here. Where workflows have owners, the
- * table names them; where they have none, whoever leads acts for all.
+ * Tracks which workflows this process executes, and connects the components of the ownership protocol.
  *
- * <p>Written by the apply thread, read by any.
+ * <p>Rule <b>Active</b>: ownership follows from the locally applied state. If the owner table is in force, it names
+ * the owners. Otherwise the leader executes all workflows.
+ *
+ * <p>Written by the apply thread, read by any thread.
  */
 public final class Ownership {
-  /** In place of an epoch: another process acts. */
+  /** The epoch value that means that this process is not the owner. */
   public static final long PASSIVE = 0;
 
   private final Holder self;
@@ -51,51 +53,50 @@ public final class Ownership {
 
   private volatile OwnerTable owners;
 
-  /** How many slots this process has got from others. */
+  /** How many slots this process has received from other owners. */
   private final AtomicLong received = new AtomicLong();
 
-  /** How many slots this process has, and how many of them are workflow ids': none when it begins. */
+  /** How many slots this process owns; {@link #ownIds} counts only the workflow ID slots. Both are 0 at startup. */
   private volatile int ownSlots;
 
   private volatile int ownIds;
 
-  /** The term in which this node leads, and has applied an entry of; {@link #PASSIVE} if it does not. */
+  /** The term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
   private volatile long ledTerm = PASSIVE;
 
   private volatile long leader = Message.NOBODY;
   private volatile long appliedIndex;
 
-  /** What the cluster's members have asked for. */
+  /** The capabilities and ownership settings that the members have announced. */
   public interface Policy {
-    /** Whether every member wants each node to act, and knows how. */
+    /** Whether every member supports and has enabled executing workflows on every node. */
     boolean everyNode();
 
     /** The cluster's format. */
     int format();
 
-    /** Whether a node is a member. */
     boolean isMember(long node);
 
-    /** Whether a member has said what it can do and wants. One that was added may not be up yet. */
+    /** Whether a member has announced its capabilities and settings. A newly added member may not be running yet. */
     boolean hasAnnounced(long node);
 
-    /** Types that not every node needs to be able to run. */
+    /** The types that only some nodes need to be able to run. */
     List<TypeVersion> limitedTypes();
 
-    /** Whether a node has said that it can run one of them. */
+    /** Whether a node has announced that it can run one of the {@link #limitedTypes}. */
     boolean canRun(long node, TypeVersion type);
 
-    /** Whether this process can, whatever it has said. */
+    /** Whether this process can run the type, regardless of what it has announced. */
     boolean canRunHere(TypeVersion type);
   }
 
   /**
-   * Of a process that has just begun.
+   * Creates the ownership state of a process that has just started.
    *
-   * @param wanted whether this node is set to act beside others
-   * @param owners the table as it is applied here
-   * @param applied how far the log is applied here
-   * @param giver told what this process is to hand to whom
+   * @param wanted whether this node is configured to execute workflows on every node
+   * @param owners the locally applied owner table
+   * @param applied the last applied index and term
+   * @param giver receives the leader's requests to hand off slots
    */
   public Ownership(
       EngineRuntime runtime,
@@ -128,7 +129,9 @@ public final class Ownership {
     waiveLease(owners);
   }
 
-  /** Where workflows have owners nothing rests on the leader's lease, and a dead leader's successor need not wait for its end. */
+  /**
+   * With owners, nothing depends on the leader lease, so a failed leader's successor need not wait for it to expire.
+   */
   private void waiveLease(OwnerTable table) {
     if (table.inForce()) {
       group.waiveLease();
@@ -140,61 +143,70 @@ public final class Ownership {
     return self;
   }
 
-  /** Who acts for which workflows, as it is applied here. */
+  /** The locally applied owner table. */
   public OwnerTable owners() {
     return owners;
   }
 
   /**
-   * On whose behalf this process acts for the runs of a slot: the slot's epoch, or the leader's term where there are no owners; {@link
-   * #PASSIVE} if another one does.
+   * Returns the epoch under which this process executes a slot's runs, or the leader's term if there are no owners.
+   * Returns {@link #PASSIVE} if this process does not execute them.
    */
   public long epoch(int slot) {
     OwnerTable now = owners;
     return !now.inForce() ? ledTerm : self.equals(now.holder(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
   }
 
-  /** A node that was restarted without a label, or with an older release, may get slots before the leader has heard of that. */
+  /**
+   * A node that restarted without a label, or with an older release, may be assigned slots before the leader learns of
+   * that.
+   */
   private boolean canRun(@Nullable TypeVersion type) {
     return type == null || policy.canRunHere(type);
   }
 
-  /** Whether this process acts for any workflow. */
+  /** Whether this process owns any slot or, if there are no owners, is the leader. */
   public boolean acts() {
     return owners.inForce() ? ownSlots > 0 : ledTerm != PASSIVE;
   }
 
-  /** Whether every node is to have its share: there is a table, and no member wants the leader to act for all. */
+  /**
+   * Whether slots are spread over all nodes: the owner table is in force, and no member asks for leader-only
+   * execution.
+   */
   public boolean isShared() {
     return owners.inForce() && policy.everyNode();
   }
 
-  /** For which part of the workflows this process acts, from 0 to 1. */
+  /** The fraction of all workflows that this process executes, from 0 to 1. */
   public double share() {
     return owners.inForce() ? (double) ownIds / OwnerTable.SLOTS : ledTerm != PASSIVE ? 1 : 0;
   }
 
-  /** How many slots of workflow ids this process has got from others since it began. */
+  /** How many slots this process has received from other owners since it started. */
   public long received() {
     return received.get();
   }
 
-  /** The fencing token of a side effect that begins now on behalf of {@code epoch}. Never falls for a workflow, and grows with each owner. */
+  /**
+   * Returns the fencing token for a side effect that starts now under {@code epoch}. A workflow's token never
+   * decreases, and increases with each new owner.
+   */
   public long token(long epoch) {
     return Math.max(epoch, owners.version());
   }
 
-  /** Whether commands of workflows go through {@link #relay}. */
+  /** Whether workflow commands are proposed through {@link #relay}. */
   public boolean relays() {
     return wanted || owners.inForce();
   }
 
-  /** The way of their commands into the log. */
+  /** The relay that forwards workflow commands to the leader. */
   public CommandRelay relay() {
     return relay;
   }
 
-  /** The right to run their side effects. */
+  /** This process's lease for running side effects. */
   public Permit permit() {
     return permit;
   }
@@ -235,7 +247,7 @@ public final class Ownership {
         : courier.ask(present, question);
   }
 
-  /** Answers another process. */
+  /** Handles a request from another process. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return switch (request) {
       case Request.AskPermit question -> {
@@ -250,7 +262,7 @@ public final class Ownership {
 
   // ------------------------------------------------------------------------------------------ the apply thread
 
-  /** The node's role has changed, or who leads. */
+  /** Handles a change of this node's role or of the leader. */
   public void role(RoleChange change) {
     leader = change.leader();
     if (change.leads()) {
@@ -262,14 +274,14 @@ public final class Ownership {
     }
   }
 
-  /** This node leads in {@code term}, and has applied an entry of it; {@link #PASSIVE} if it does not. */
+  /** Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
   public void leads(long term) {
     ledTerm = term;
     intake.leads(term);
     grants.leads(term);
   }
 
-  /** The table has changed. */
+  /** Handles a change of the owner table. */
   public void owners(OwnerTable changed) {
     if (owners.inForce()) {
       BitSet more = changed.slots(self);
@@ -286,19 +298,22 @@ public final class Ownership {
     permit.look();
   }
 
-  /** The members, what they can do, or what they want may have changed. */
+  /**
+   * Starts renewing and granting leases if that is now needed. Call this when the members or their announcements may
+   * have changed.
+   */
   public void look() {
     permit.look();
     grants.look();
   }
 
-  /** These entries were applied, and all who had to know have been told. */
+  /** Handles applied entries. Called after all other listeners have been notified of the batch. */
   public void applied(List<Committed> batch) {
     relay.applied(batch);
     appliedUpTo(batch.getLast().index());
   }
 
-  /** The state was replaced by one that contains everything up to {@code index}, an entry of {@code term}. */
+  /** Handles a restored snapshot that ends at {@code index} and {@code term}. */
   public void restored(long index, long term) {
     relay.restored(index, term);
     appliedUpTo(index);
@@ -309,7 +324,7 @@ public final class Ownership {
     grants.appliedUpTo(index);
   }
 
-  /** Nothing is asked or sent any more. */
+  /** Stops relaying commands, and renewing and granting leases. */
   public void stop() {
     relay.stop();
     permit.stop();

@@ -1,8 +1,11 @@
 package io.raftoral.workflow.engine.owners;
 
-/** What this process sees of its connections to the other members. A seam, like {@link Courier}. Thread-safe; never blocks. */
+/**
+ * The state of this process's connections to the other members. A seam, like {@link Courier}. Thread-safe; never
+ * blocks.
+ */
 public interface PeerConnections {
-  /** Sees no connection close. */
+  /** Never reports a closed connection. */
   PeerConnections UNKNOWN =
       new PeerConnections() {
         @Override

@@ -15,20 +15,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This process's right to run the side effects of its workflows, for which it asks the leader again and again.
+ * The owner lease: this process's time-limited right to run side effects, which it renews periodically with the
+ * leader.
  *
- * <p>Rule <b>Permit</b>: it counts from the moment before it was asked for, on both of the machine's clocks: the monotonic one stands
- * still while a machine is suspended, the other one may be set back. And it counts only once this process has applied the version of
- * the table of owners that the leader has named: it may say that others have got the workflows. See {@code docs/spec}.
+ * <p>Rule <b>Permit</b>: a lease starts just before the request is sent, and must be valid on both clocks, because the
+ * monotonic clock stops while a machine is suspended and the wall clock can be set back. It takes effect only once
+ * this process has applied the owner table version named in the response, because that version may have reassigned its
+ * slots. See {@code docs/spec}.
  *
- * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which also counts from the request. It lets running effects
- * continue, but lets none start. Rule <b>Isolated</b>: a process that has lost its connections to {@link Grants#WITNESSES} members gives
- * up its grace period, because they may take it for dead.
+ * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which also counts from the request. It
+ * lets running effects continue, but lets none start. Rule <b>Isolated</b>: a process that has lost its connections to
+ * {@link Grants#WITNESSES} members gives up its grace period, because they may consider it dead.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class Permit {
-  /** In place of a moment: there is no permit. */
+  /** The expiry time that means that there is no lease. */
   public static final long NONE = Long.MIN_VALUE;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -59,46 +61,49 @@ public final class Permit {
     public static final Grace EMPTY = new Grace(new BitSet(), NONE);
   }
 
-  /** The way to the leader, whoever that is. */
+  /** Sends renewal requests to the current leader. */
   interface Leader {
     /**
-     * Asks it.
+     * Requests a lease renewal.
      *
-     * @param leaving whether others are to have this process's workflows
-     * @param closing whether it is about to end
-     * @param busy whether it waits for effects before that
-     * @param urgent whether the answer cannot wait for those of others
+     * @param leaving whether this process wants to hand off its slots
+     * @param closing whether it is shutting down
+     * @param busy whether its shutdown is waiting for effects
+     * @param urgent whether the leader must respond without waiting to batch the request
      */
     CompletableFuture<Answer> ask(boolean leaving, boolean closing, boolean busy, boolean urgent);
   }
 
-  /** Hands slots of this process to others. */
+  /** Hands off slots of this process to other processes. */
   public interface Giver {
     /**
-     * Gives {@code most} slots in which nothing is under way, or as many as there are.
+     * Hands off up to {@code most} slots that have no work in flight.
      *
-     * @param of which ones; if that is empty, any of workflow ids
+     * @param of the slots to choose from; if empty, any workflow ID slots
      */
     void give(Holder to, int most, BitSet of);
   }
 
   private volatile boolean asking;
 
-  /** Why others are to have this process's workflows; empty if they are not. */
+  /** The reasons why this process wants to hand off its slots; empty if it does not. */
   private final Set<String> reasonsToLeave = new ConcurrentSkipListSet<>();
 
-  /** When the leader has last had a use for this process, or that began to close. */
+  /** When shutdown began, or when the leader last reported since then that this process is still needed. */
   private volatile long wantedNanos;
 
   private volatile boolean busy;
 
-  /** Whether another process that closes may need this one for a quorum. */
+  /** Whether another closing process may need this one for a quorum. */
   private volatile boolean othersBusy = true;
 
   private volatile boolean closing;
   private volatile boolean stopped;
 
-  /** The newest that counts, and the newest that had to wait for a version of the table. Written under the lock, read anywhere. */
+  /**
+   * The newest grant in effect; {@link #coming} is the newest that had to wait for a table version. Both are written
+   * under the lock and read without it.
+   */
   private volatile @Nullable Granted granted;
 
   private volatile @Nullable Granted coming;
@@ -110,18 +115,18 @@ public final class Permit {
   private volatile @Nullable Granted latest;
 
   /**
-   * What the leader has answered.
+   * A lease granted by the leader.
    *
-   * @param askedNanos when it was asked
-   * @param version of the table that this process has to have applied
+   * @param askedNanos when the request was sent
+   * @param version the owner table version that this process must have applied
    * @param grace the slots with a grace period
    */
   private record Granted(long askedNanos, long askedMs, long version, BitSet grace) {}
 
   /**
-   * No permit yet, and nobody is asked.
+   * Creates a lease that is not valid yet. {@link #look} starts the renewals.
    *
-   * @param needed whether this process may have use for one
+   * @param needed whether this process may need a lease
    * @param disconnectedPeers see {@link PeerConnections#disconnectedPeers}
    */
   public Permit(
@@ -141,7 +146,7 @@ public final class Permit {
     this.disconnectedPeers = disconnectedPeers;
   }
 
-  /** Begins to ask, if it is needed and does not already. */
+  /** Starts periodic renewal, if a lease is needed and renewal is not already running. */
   public void look() {
     if (!asking && !stopped && needed.getAsBoolean()) {
       asking = true;
@@ -158,7 +163,10 @@ public final class Permit {
     runtime.pulse(closing ? times.hurryMs() : times.askMs(), this::again);
   }
 
-  /** Somebody else leads, and soon counts whoever has not asked as dead. It may not be ready to answer yet. */
+  /**
+   * Renews immediately with a new leader, which soon treats owners that have not contacted it as dead. Retries,
+   * because the leader may not be ready yet.
+   */
   void meet() {
     meet(times.meetMs() / times.hurryMs());
   }
@@ -175,7 +183,7 @@ public final class Permit {
     }
   }
 
-  /** Asks at once. {@code told} hears whether this process may go on, on any thread. */
+  /** Renews immediately. {@code told} is called on any thread with whether a lease was granted and is in effect. */
   public void askNow(Consumer<Boolean> told) {
     ask(true, told);
   }
@@ -202,11 +210,11 @@ public final class Permit {
         failure -> told.accept(false));
   }
 
-  /** Returns whether it counts already. */
+  /** Records a grant, and returns whether it is already in effect. */
   private synchronized boolean granted(Granted now) {
     latest = newer(latest, now);
     boolean counts = now.version <= appliedVersion.getAsLong();
-    // What waited may count by now, and would be lost with the next one that has to wait.
+    // Promote the pending grant if it has taken effect; otherwise the next pending one would overwrite it.
     granted = newestThatCounts();
     if (counts) {
       granted = newer(granted, now);
@@ -216,7 +224,7 @@ public final class Permit {
     return counts;
   }
 
-  /** Answers overtake one another. */
+  /** Returns the grant that was requested later. Responses may arrive out of order. */
   private static Granted newer(@Nullable Granted one, Granted other) {
     return one == null || other.askedNanos - one.askedNanos > 0 ? other : one;
   }
@@ -226,7 +234,10 @@ public final class Permit {
     return next != null && next.version <= appliedVersion.getAsLong() ? newer(granted, next) : granted;
   }
 
-  /** Until when this process may run side effects, on the monotonic clock; {@link #NONE} if it may not. */
+  /**
+   * Returns when the lease expires, on the monotonic clock; {@link #NONE} if none is in effect or it has expired on
+   * the wall clock.
+   */
   public long untilNanos() {
     Granted now = newestThatCounts();
     return now == null || runtime.nowMs() >= now.askedMs + times.permitMs()
@@ -252,9 +263,10 @@ public final class Permit {
   }
 
   /**
-   * This process is about to end: the leader is asked to whom its workflows go.
+   * Tells the leader that this process is shutting down, so that it assigns recipients for the slots. May be called
+   * repeatedly.
    *
-   * @param waits whether it waits for effects at present
+   * @param waits whether the shutdown is currently waiting for effects
    */
   public void close(boolean waits) {
     busy = waits;
@@ -266,18 +278,20 @@ public final class Permit {
   }
 
   /**
-   * Whether this process, which closes, has nothing more to stay for: nobody takes its workflows, and no other one needs it for a quorum.
+   * Whether this closing process can exit: it has no slots or no process is taking them, and no other process needs it
+   * for a quorum.
    *
-   * @param acts whether it has any
+   * @param acts whether it still owns slots
    */
   public boolean isUnwanted(boolean acts) {
     return !acts && !othersBusy || runtime.nanoTime() - wantedNanos > times.presentMs() * NANOS_PER_MS;
   }
 
   /**
-   * Others are to have this process's workflows, if there are any who can, as long as a reason for that holds.
+   * Sets or clears a reason to hand off all slots. While any reason is set, the slots move to other processes that can
+   * take them.
    *
-   * @param why the reason
+   * @param why identifies the reason
    */
   public void leave(String why, boolean holds) {
     if (holds) {
@@ -287,7 +301,7 @@ public final class Permit {
     }
   }
 
-  /** Nobody is asked any more. */
+  /** Stops renewing the lease. */
   public void stop() {
     stopped = true;
   }

@@ -1,13 +1,12 @@
 package io.raftoral.workflow.engine.owners;
 
 /**
- * For how long permits last, and how long a process has to be silent before others get its workflows. Everything follows from the
- * election timeout.
+ * The durations and timeouts of the owner lease protocol, all derived from the election timeout.
  *
  * @param electionMs the election timeout
  */
 public record PermitTimes(long electionMs) {
-  /** Clocks may run so much apart, as one part of so many. */
+  /** Clock rates may differ by one part in this many. */
   private static final int DRIFT = 10;
 
   private static final int PERMIT_PERCENT = 85;
@@ -26,40 +25,41 @@ public record PermitTimes(long electionMs) {
 
   private static final long MS_PER_SECOND = 1_000;
 
-  /** How often a process asks for its permit. */
+  /** The interval between lease renewals. */
   long askMs() {
     return Math.max(1, electionMs / 5);
   }
 
-  /** How long the answer to a question waits for others, so that one round of heartbeats confirms all. */
+  /** How long the leader batches renewal requests, so that one heartbeat round confirms them all. */
   long gatherMs() {
     return Math.max(1, electionMs / 10);
   }
 
-  /** How long a new leader waits for those who live. They ask it at once. */
+  /** How long a new leader waits for live owners to contact it, which they do immediately. */
   long meetMs() {
     return Math.max(1, electionMs / 10);
   }
 
-  /** How often one asks that is about to end. */
+  /** The interval between renewals during shutdown, and between retries with a new leader. */
   long hurryMs() {
     return Math.max(1, electionMs / 50);
   }
 
-  /** How often the leader looks for silent processes. */
+  /** The interval at which the leader checks for unresponsive owners. */
   long lookMs() {
     return Math.max(1, electionMs / 20);
   }
 
   /**
-   * For how long a process may act after it has asked. That outlasts the replacement of a leader whose process is gone, but not the
-   * silence after which any other is replaced: a dead owner's workflows wait for as long.
+   * How long a lease lasts, from when the request was sent. It covers the failover from a leader whose process has
+   * exited, but not the election timeout needed to replace an unresponsive one. A longer lease would delay the
+   * workflows of a dead owner by as much.
    */
   long permitMs() {
     return electionMs * PERMIT_PERCENT / 100;
   }
 
-  /** After which silence its workflows are handed to others. */
+  /** How long an owner must be unresponsive before its slots are reassigned. */
   long silenceMs() {
     return permitMs() + permitMs() / DRIFT + INTERRUPT_MS;
   }
@@ -79,32 +79,38 @@ public record PermitTimes(long electionMs) {
     return toleratedPauseMs() + electionMs;
   }
 
-  /** After which silence the slots with such effects are reassigned. */
+  /** How long an owner must be unresponsive before its slots with long-running effects are reassigned. */
   long graceSilenceMs() {
     return graceMs() + graceMs() / DRIFT + INTERRUPT_MS;
   }
 
-  /** A process gets its first workflows when it applies within this time what the leader has applied. */
+  /** The maximum apply lag at which a process is assigned its first slots. */
   long closeMs() {
     return electionMs;
   }
 
-  /** One that takes this long for it loses them. A store stands still for seconds now and then, however short the election timeout is. */
+  /**
+   * The apply lag at which an owner loses its slots. At least 5 s, because a store can stall for seconds regardless of
+   * the election timeout.
+   */
   long stuckMs() {
     return 5 * Math.max(electionMs, MS_PER_SECOND);
   }
 
-  /** A leader that hears no question for so long may have been paused. */
+  /** A leader that receives no renewal request for this long may have been paused. */
   long gapMs() {
     return Math.max(electionMs, MS_PER_SECOND);
   }
 
-  /** How long a transfer of leadership may take before another node is asked. Raft gives it up after one election timeout. */
+  /**
+   * How long to wait for a leadership transfer before trying another node. Raft aborts a transfer after one election
+   * timeout.
+   */
   long transferMs() {
     return 2 * electionMs;
   }
 
-  /** Who has asked within this time counts as present, and may get workflows. */
+  /** A process that has renewed within this time counts as live, and may be assigned slots. */
   long presentMs() {
     return electionMs / 2;
   }

@@ -14,33 +14,36 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Who is to get which workflows. Ids are spread over the slots by their hash, so equal numbers of slots are equal shares. */
+/**
+ * Computes how to distribute slots among owners. Workflow IDs are hashed to slots, so equal slot counts mean equal
+ * shares of workflows.
+ */
 final class Placement {
-  /** Shares may differ by one part of so many before slots move. */
+  /** An owner may exceed its fair share by one part in this many before slots move. */
   private static final int TOLERANCE = 20;
 
   static final Comparator<Holder> BY_NODE = Comparator.comparingLong(Holder::node).thenComparingLong(Holder::life);
 
   /**
-   * How many slots a process is to hand to another one.
+   * A request to hand off a number of slots to another process.
    *
-   * @param of which ones, if they are a type's; empty if they are workflow ids'
+   * @param of the type-specific slots to choose from; empty for workflow ID slots
    */
   record Gift(Holder to, int slots, BitSet of) {}
 
-  /** Who can run a type that not every node can. */
+  /** Finds the candidates for owning a type that only some nodes can run. */
   interface Suited {
-    /** Those of the processes that are there; nobody if none can. */
+    /** Returns the live processes that can run the type; only {@link Holder#NOBODY} if there are none. */
     Collection<Holder> to(TypeVersion type);
   }
 
   private Placement() {}
 
   /**
-   * Spreads the slots of {@code gone} over others, so that these have about the same afterwards. Those of a type that none of them can
-   * run are nobody's.
+   * Distributes the slots of {@code gone} so that the recipients end up with roughly equal shares. The slots of a type
+   * that none of them can run become unowned.
    *
-   * @param heirs who may get those of workflow ids; if there is none, they stay
+   * @param heirs the candidates for the workflow ID slots; if empty, those slots do not move
    */
   static List<Part> inherited(OwnerTable owners, Holder gone, Collection<Holder> heirs, Suited suited) {
     Map<Holder, BitSet> parts = new LinkedHashMap<>();
@@ -70,9 +73,9 @@ final class Placement {
   }
 
   /**
-   * What each process is to give.
+   * Returns the handoffs that balance the workflow ID slots, by current owner.
    *
-   * @param targets who is to have slots, in equal shares; all others give theirs away
+   * @param targets the processes that should own equal shares; all others hand off all their slots
    */
   static Map<Holder, Gift> gifts(OwnerTable owners, Collection<Holder> targets) {
     Map<Holder, Gift> gifts = new LinkedHashMap<>();
@@ -96,10 +99,10 @@ final class Placement {
   }
 
   /**
-   * What a process is to give of the slots that types have of their own; null if nothing. It keeps a fair share of those that it can
-   * run.
+   * Returns the next handoff of an owner's type-specific slots; null if there is none. The owner keeps a fair share of
+   * each type that it can run.
    *
-   * @param firstType which one is looked at first; they stand in a circle
+   * @param firstType the index of the type to check first, modulo the number of types
    */
   static @Nullable Gift giftOfType(OwnerTable owners, Holder giver, Suited suited, long firstType) {
     BitSet all = owners.slots(giver);

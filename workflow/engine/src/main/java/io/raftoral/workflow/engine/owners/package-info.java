@@ -1,10 +1,11 @@
 /**
- * Who acts for which workflows, where they have owners. Each process that acts has two things to do with the leader: {@code CommandRelay}
- * brings the commands of its workflows into the log, and {@code Permit} asks for the right to run side effects. The leader's end of
- * these is {@code Intake} and {@code Grants}, which also hands the workflows of silent processes to others and spreads them by {@code
- * Placement}. {@code ApplyWatch} makes a leader hand over that applies nothing. The table itself is replicated state ({@code OwnerTable}).
+ * Workflow ownership: which process executes which workflows. An owner talks to the leader in two ways:
+ * {@code CommandRelay} forwards its workflows' commands, and {@code Permit} renews its lease for running side effects.
+ * Their counterparts on the leader are {@code Intake} and {@code Grants}. The latter also reassigns the slots of
+ * unresponsive owners, and balances slots using {@code Placement}. {@code ApplyWatch} transfers leadership away from a
+ * leader whose apply thread is stalled. The assignment itself is replicated state ({@code OwnerTable}).
  *
- * <p>Depends on the state package and the runtime; knows nothing of runs.
+ * <p>Depends on the state package and the runtime, but not on runs.
  */
 @NullMarked
 package io.raftoral.workflow.engine.owners;
