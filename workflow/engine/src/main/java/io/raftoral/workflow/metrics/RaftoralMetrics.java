@@ -25,14 +25,14 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Binds what a node counts to a registry: {@code new RaftoralMetrics(node).bindTo(registry)}. Every meter has the tags
- * {@code cluster} and {@code node}. The node is asked once for all meters that are read within a second, so that the
- * values of one scrape belong together.
+ * Binds a node's metrics to a Micrometer registry: {@code new RaftoralMetrics(node).bindTo(registry)}. Every meter has
+ * the tags {@code cluster} and {@code node}. Measurements are cached for half a second, so that the values of one
+ * scrape are consistent.
  */
 public final class RaftoralMetrics implements MeterBinder {
   private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1) / 2;
 
-  /** Quantiles speak of the last minute or two. */
+  /** Quantiles cover the last one to two windows. */
   private static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
 
   private static final double MS_PER_SECOND = 1_000;
@@ -41,24 +41,24 @@ public final class RaftoralMetrics implements MeterBinder {
   private Measurements last;
   private long lastNs;
 
-  /** Whether the node answered then. */
+  /** Whether the node was responsive at the last measurement. */
   private boolean answers = true;
 
-  /** How often code had done something else than was recorded, and when that was noticed last. */
+  /** The divergence count at the last measurement. */
   private long divergences;
 
   private long divergedNs;
 
-  /** Quantiles are of what came after {@code old}, which was taken one to two windows ago. */
+  /** The baseline for quantiles, measured one to two windows ago. */
   private Measurements old;
 
   private Measurements newer;
   private long newerNs;
 
   /**
-   * Metrics of one node.
+   * Creates the metrics of one node.
    *
-   * @throws IllegalArgumentException if the node is none of {@code Raftoral.node(...).start()}
+   * @throws IllegalArgumentException if the node was not created by {@code Raftoral.node(...).start()}
    */
   public RaftoralMetrics(RaftoralNode node) {
     if (!(node instanceof Measured measured)) {
@@ -96,19 +96,21 @@ public final class RaftoralMetrics implements MeterBinder {
     }
   }
 
-  /** In seconds; not a number if there was none. */
+  /** Returns the seconds since the last divergence was observed; NaN if there was none. */
   private synchronized double sinceDivergence() {
     Measurements now = now();
     return now.engine().divergences() == 0 ? Double.NaN : (lastNs - divergedNs) / 1e9;
   }
 
-  /** What a node does now, if it does anything: one that has failed or hangs would otherwise lead for ever. */
+  /**
+   * Returns the value, or 0 if the node is unresponsive. Otherwise a failed or hung node would appear to lead forever.
+   */
   private synchronized double current(ToDoubleFunction<Measurements> value) {
     Measurements now = now();
     return answers ? value.applyAsDouble(now) : 0;
   }
 
-  /** An upper bound, in seconds; not a number if there was nothing in the window. */
+  /** Returns an upper bound of the quantile, in seconds; NaN if the window has no samples. */
   private synchronized double quantile(double part, Function<Measurements, LogStats.Histogram> micros) {
     LogStats.Histogram recent = micros.apply(now()).since(micros.apply(old));
     return recent.total() == 0 ? Double.NaN : recent.quantile(part) / 1e6;
@@ -131,7 +133,7 @@ public final class RaftoralMetrics implements MeterBinder {
     last.queues().keySet().forEach(timers::queueSeen);
   }
 
-  /** Registers meters with the tags that all have. */
+  /** Registers meters with the common tags. */
   private final class Binding {
     private final MeterRegistry registry;
     private final Tags common;
@@ -141,7 +143,10 @@ public final class RaftoralMetrics implements MeterBinder {
       this.common = common;
     }
 
-    /** A registry keeps the first meter of a name, which would go on measuring a node that was closed and opened again. */
+    /**
+     * Removes any existing meter with this name and tags, and returns all tags. A registry keeps the first meter that
+     * was registered, which would keep measuring the closed node after a restart.
+     */
     private Tags free(String name, Tags tags) {
       Tags all = common.and(tags);
       var _ = registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
@@ -159,7 +164,7 @@ public final class RaftoralMetrics implements MeterBinder {
               .register(registry);
     }
 
-    /** What a node has: also true of one that does not run any more. */
+    /** Registers a gauge that keeps its last value when the node stops. */
     void gauge(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
       register(name, unit, description, tags, metrics -> value.applyAsDouble(metrics.now()));
     }
@@ -168,7 +173,7 @@ public final class RaftoralMetrics implements MeterBinder {
       gauge(name, "", description, Tags.empty(), value);
     }
 
-    /** What a node does: 0 if it does not run, or does not answer. */
+    /** Registers a gauge that reads 0 while the node is stopped or unresponsive. */
     void current(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
       register(name, unit, description, tags, metrics -> metrics.current(value));
     }
@@ -214,7 +219,10 @@ public final class RaftoralMetrics implements MeterBinder {
     }
   }
 
-  /** A member is counted as heard of anew in each election timeout, so for a moment none is; but only one that is lost is probed. */
+  /**
+   * Whether a member is unresponsive. The activity flag alone is not enough, because it is reset in every election
+   * timeout; a member that is really lost is also being probed.
+   */
   private static boolean isSilent(Status.Peer member) {
     return !member.recentlyActive() && member.replication() == Status.Replication.PROBE;
   }
@@ -225,19 +233,19 @@ public final class RaftoralMetrics implements MeterBinder {
       to.current(
           "raftoral.raft.role",
           "",
-          "1 for the role that this node has",
+          "1 for this node's current role",
           Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
           now -> now.raft().role() == role ? 1 : 0);
     }
     to.current(
-        "raftoral.raft.members.silent", "Members that this leader has not heard of lately; 0 unless this node leads",
+        "raftoral.raft.members.silent", "Unresponsive members; 0 unless this node is the leader",
         now -> now.raft().peers().stream().filter(RaftoralMetrics::isSilent).count());
-    to.current("raftoral.raft.leader.id", "Id of the leader that this node knows, 0 if none", now -> now.raft().leader());
+    to.current("raftoral.raft.leader.id", "ID of the known leader; 0 if none", now -> now.raft().leader());
     to.counter(
-        "raftoral.raft.leader.changes", "Leaders that followed another one", now -> now.leaderChanges());
+        "raftoral.raft.leader.changes", "Leader changes observed by this node", now -> now.leaderChanges());
     to.quantiles(
         "raftoral.raft.proposal",
-        "How long commands took lately from proposal to being applied, within a factor of two; unless this node leads, none",
+        "Recent latency from proposing a command until it is applied, within a factor of two; NaN on followers",
         now -> now.proposalMicros());
     to.gauge("raftoral.raft.commit.index", "Index of the newest committed entry", now -> now.raft().commit());
     to.gauge("raftoral.raft.last.index", "Index of the newest entry of the log", now -> now.raft().lastIndex());
@@ -245,22 +253,22 @@ public final class RaftoralMetrics implements MeterBinder {
     to.gauge("raftoral.raft.applied.index", "Index of the newest applied entry", now -> now.engine().appliedIndex());
     to.gauge(
         "raftoral.raft.apply.lag",
-        "Committed entries that are not applied",
+        "Committed entries that are not applied yet",
         now -> Math.max(0, now.raft().commit() - now.engine().appliedIndex()));
     to.gauge(
         "raftoral.raft.commit.lag",
-        "Entries that are not committed",
+        "Entries that are not committed yet",
         now -> Math.max(0, now.raft().lastIndex() - now.raft().commit()));
     to.current(
         "raftoral.raft.uncommitted",
         "bytes",
-        "Proposals of this leader that are not applied",
+        "Size of this leader's proposals that are not applied yet",
         Tags.empty(),
         now -> now.raft().uncommittedBytes());
     to.current(
         "raftoral.raft.inflight",
         "bytes",
-        "Entries sent to followers and not answered yet; 0 unless this node leads",
+        "Size of unacknowledged entries sent to followers; 0 unless this node is the leader",
         Tags.empty(),
         now -> now.raft().peers().stream().mapToLong(peer -> peer.inFlightBytes()).sum());
     to.current(
@@ -269,46 +277,46 @@ public final class RaftoralMetrics implements MeterBinder {
         now -> now.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
     to.counter(
         "raftoral.raft.snapshots.installed",
-        "States received from a leader and installed",
+        "Snapshots received from a leader and installed",
         now -> now.snapshotsInstalled());
     to.counter("raftoral.raft.commands", "Commands that this leader appended", now -> now.driver().commands());
-    to.counter("raftoral.raft.entries", "Entries that this leader appended them in", now -> now.driver().entries());
-    to.counter("raftoral.raft.proposals.refused", "Commands that were refused", now -> now.driver().refusedProposals());
+    to.counter("raftoral.raft.entries", "Log entries that this leader appended", now -> now.driver().entries());
+    to.counter("raftoral.raft.proposals.refused", "Rejected proposals", now -> now.driver().refusedProposals());
     to.counter(
-        "raftoral.raft.messages.dropped", "Messages of peers not taken", now -> now.driver().droppedMessages());
+        "raftoral.raft.messages.dropped", "Peer messages dropped because they were stale or a queue was full", now -> now.driver().droppedMessages());
     to.counter(
-        "raftoral.raft.messages.rejected", "Malformed messages of peers", now -> now.raft().rejectedMessages());
+        "raftoral.raft.messages.rejected", "Malformed peer messages", now -> now.raft().rejectedMessages());
   }
 
   private static void log(Binding to) {
-    to.counter("raftoral.log.calls", "Writes asked for", now -> now.log().calls());
-    to.counter("raftoral.log.batches", "Batches written; each holds what was waiting", now -> now.log().batches());
+    to.counter("raftoral.log.calls", "Write calls to the log", now -> now.log().calls());
+    to.counter("raftoral.log.batches", "Batches written (group commits)", now -> now.log().batches());
     to.counter("raftoral.log.syncs", "Batches synced", now -> now.log().syncs());
     to.counter("raftoral.log.entries", "Entries written", now -> now.log().entries());
     to.counter("raftoral.log.written", "bytes", "Size of all batches", Tags.empty(), now -> now.log().bytes());
-    to.current("raftoral.log.waiting", "Writes that wait", now -> now.log().waiting());
+    to.current("raftoral.log.waiting", "Queued log writes", now -> now.log().waiting());
     to.quantiles(
-        "raftoral.log.sync", "How long syncs took lately, within a factor of two", now -> now.log().syncMicros());
-    to.gauge("raftoral.log.size", "bytes", "The log on disk", Tags.empty(), Measurements::logBytes);
-    to.gauge("raftoral.state.size", "bytes", "The state on disk and in memory", Tags.empty(), Measurements::stateBytes);
+        "raftoral.log.sync", "Recent log sync latency, within a factor of two", now -> now.log().syncMicros());
+    to.gauge("raftoral.log.size", "bytes", "Size of the log on disk", Tags.empty(), Measurements::logBytes);
+    to.gauge("raftoral.state.size", "bytes", "Size of the state on disk and in memory", Tags.empty(), Measurements::stateBytes);
     to.gauge(
         "raftoral.state.durable.index", "Index up to which the state is durable", now -> now.engine().durableIndex());
   }
 
   private static void disk(Binding to) {
     to.gauge(
-        "raftoral.disk.free", "bytes", "Room on the disk of this node's data", Tags.empty(),
+        "raftoral.disk.free", "bytes", "Free space on this node's data disk", Tags.empty(),
         now -> now.condition().freeDiskBytes() < 0 ? Double.NaN : now.condition().freeDiskBytes());
-    to.gauge("raftoral.disk.low", "1 if that is too little to lead", now -> now.condition().diskLow() ? 1 : 0);
+    to.gauge("raftoral.disk.low", "1 if free disk space is too low to lead", now -> now.condition().diskLow() ? 1 : 0);
   }
 
   private static void clock(Binding to) {
-    to.gauge("raftoral.warnings", "Things to see to, as raftoral cluster status names them", Measurements::warnings);
+    to.gauge("raftoral.warnings", "Warnings shown by raftoral cluster status", Measurements::warnings);
     to.current(
-        "raftoral.clock.offset", "seconds", "How far this node's clock is ahead of the median of the voters'", Tags.empty(),
+        "raftoral.clock.offset", "seconds", "How far this node's clock is ahead of the voters' median", Tags.empty(),
         Measurements::clockOffSeconds);
     to.gauge(
-        "raftoral.clock.ahead", "seconds", "How far the time of workflows is ahead of real time", Tags.empty(),
+        "raftoral.clock.ahead", "seconds", "How far workflow time is ahead of real time", Tags.empty(),
         Measurements::timeAheadSeconds);
   }
 
@@ -321,7 +329,7 @@ public final class RaftoralMetrics implements MeterBinder {
 
   private static void certificate(Binding to) {
     to.gauge(
-        "raftoral.certificate.left", "seconds", "How long this node's certificate is valid", Tags.empty(),
+        "raftoral.certificate.left", "seconds", "Time until this node's certificate expires", Tags.empty(),
         Measurements::certificateSeconds);
   }
 
@@ -333,68 +341,68 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.transport.messages.received", "Raft messages received", "kind", TransportStats.messageKinds(),
         now -> now.transport().messagesReceived());
     to.counters(
-        "raftoral.transport.messages.dropped", "Raft messages not sent", "cause", TransportStats.dropCauses(),
+        "raftoral.transport.messages.dropped", "Outgoing Raft messages dropped", "cause", TransportStats.dropCauses(),
         now -> now.transport().messagesDropped());
     to.counters(
-        "raftoral.transport.connections.refused", "Connections refused or cut", "cause",
+        "raftoral.transport.connections.refused", "Connections refused or dropped", "cause",
         TransportStats.connectionRefusals(), now -> now.transport().connectionsRefused());
     to.counters(
-        "raftoral.transport.requests.refused", "Requests not served", "cause", TransportStats.requestRefusals(),
+        "raftoral.transport.requests.refused", "Requests rejected", "cause", TransportStats.requestRefusals(),
         now -> now.transport().requestsRefused());
-    to.counter("raftoral.transport.requests.served", "Requests answered", now -> now.transport().requestsServed());
-    to.current("raftoral.transport.requests.outstanding", "Unanswered", now -> now.transport().requestsOutstanding());
-    to.counter("raftoral.transport.sent", "bytes", "Frames", Tags.empty(), now -> now.transport().bytesSent());
-    to.counter("raftoral.transport.received", "bytes", "Frames", Tags.empty(), now -> now.transport().bytesReceived());
+    to.counter("raftoral.transport.requests.served", "Requests served", now -> now.transport().requestsServed());
+    to.current("raftoral.transport.requests.outstanding", "Requests in flight", now -> now.transport().requestsOutstanding());
+    to.counter("raftoral.transport.sent", "bytes", "Bytes sent", Tags.empty(), now -> now.transport().bytesSent());
+    to.counter("raftoral.transport.received", "bytes", "Bytes received", Tags.empty(), now -> now.transport().bytesReceived());
     to.counter("raftoral.transport.frames.sent", "Frames sent", now -> now.transport().framesSent());
     to.counter("raftoral.transport.frames.received", "Frames received", now -> now.transport().framesReceived());
     to.current(
-        "raftoral.transport.queued", "bytes", "Messages that wait", Tags.empty(), now -> now.transport().queuedBytes());
-    to.current("raftoral.transport.congested", "Peers that take too little", now -> now.transport().congestedPeers());
+        "raftoral.transport.queued", "bytes", "Size of messages queued for peers", Tags.empty(), now -> now.transport().queuedBytes());
+    to.current("raftoral.transport.congested", "Peers with a congested connection", now -> now.transport().congestedPeers());
     String connections = "raftoral.transport.connections";
-    to.current(connections, "", "Open", Tags.of("kind", "to_peer"), now -> now.transport().outboundLinks());
-    to.current(connections, "", "Open", Tags.of("kind", "from_peer"), now -> now.transport().inboundPeers());
-    to.current(connections, "", "Open", Tags.of("kind", "client"), now -> now.transport().clients());
+    to.current(connections, "", "Open connections", Tags.of("kind", "to_peer"), now -> now.transport().outboundLinks());
+    to.current(connections, "", "Open connections", Tags.of("kind", "from_peer"), now -> now.transport().inboundPeers());
+    to.current(connections, "", "Open connections", Tags.of("kind", "client"), now -> now.transport().clients());
   }
 
   private static void engine(Binding to) {
-    to.current("raftoral.engine.active", "1 if this node leads, and is ready for that", now -> now.engine().active() ? 1 : 0);
-    to.current("raftoral.owners.share", "For which part of the workflows this node acts, from 0 to 1", now -> now.engine().share());
-    to.counter("raftoral.owners.moves", "Slots of workflows that this node has got from others", now -> now.engine().receivedSlots());
+    to.current("raftoral.engine.active", "1 if this node is the leader and is ready", now -> now.engine().active() ? 1 : 0);
+    to.current("raftoral.owners.share", "Fraction of all slots that this node owns, from 0 to 1", now -> now.engine().share());
+    to.counter("raftoral.owners.moves", "Slots received from other nodes", now -> now.engine().receivedSlots());
     to.gauge("raftoral.engine.runs.open", "Runs that have not ended", now -> now.engine().openRuns());
-    to.gauge("raftoral.engine.runs.ended", "Runs that have ended and are kept", now -> now.engine().endedRuns());
-    to.current("raftoral.engine.runs.blocked", "Runs whose replica here cannot go on", now -> now.engine().blockedRuns());
+    to.gauge("raftoral.engine.runs.ended", "Ended runs that are retained", now -> now.engine().endedRuns());
+    to.current("raftoral.engine.runs.blocked", "Runs that are blocked on this node", now -> now.engine().blockedRuns());
     to.current(
-        "raftoral.engine.runs.blocked.longest", "seconds", "How long the first of them has not gone on", Tags.empty(),
+        "raftoral.engine.runs.blocked.longest", "seconds", "Longest time a run has been blocked here", Tags.empty(),
         now -> now.engine().longestBlockedMs() / MS_PER_SECOND);
     to.current(
-        "raftoral.engine.runs.stuck", "Runs whose thread here does not come out of the workflow's code",
+        "raftoral.engine.runs.stuck", "Runs that loop or block in workflow code on this node",
         now -> now.engine().stuckRuns());
     to.current(
         "raftoral.engine.runs.quarantined", "Runs that this node does not execute because they killed its process",
         now -> now.engine().quarantinedRuns());
     to.counter(
-        "raftoral.engine.divergences", "Times that code did something else here than was recorded",
+        "raftoral.engine.divergences", "Mismatches between workflow code and the journal on this node",
         now -> now.engine().divergences());
     to.register(
-        "raftoral.engine.divergences.last", "seconds", "How long ago that was noticed last", Tags.empty(),
+        "raftoral.engine.divergences.last", "seconds", "Time since the last divergence", Tags.empty(),
         RaftoralMetrics::sinceDivergence);
     to.current(
         "raftoral.schedules.failing", "Schedules whose last two runs failed or whose queue does not exist, reported by the leader", now -> now.engine().failingSchedules());
     to.gauge(
-        "raftoral.engine.runs.limit", "Open runs past which starts are refused", now -> now.engine().maxOpenRuns());
+        "raftoral.engine.runs.limit", "Open runs above which starts are rejected", now -> now.engine().maxOpenRuns());
     to.current(
         "raftoral.engine.overloaded",
-        "1 if starts are refused so that running workflows go first",
+        "1 while starts are rejected because the node is overloaded",
         now -> now.engine().overloaded() ? 1 : 0);
     to.counters(
-        "raftoral.engine.starts.refused", "Starts refused to whom asked this node", "cause", Measurements.refusals(),
+        "raftoral.engine.starts.refused", "Rejected starts of this node's clients", "cause", Measurements.refusals(),
         now -> now.refusedStarts());
-    to.current("raftoral.engine.effects", "Side effects that run here", now -> now.engine().effectsInFlight());
+    to.current("raftoral.engine.effects", "Side effects running on this node", now -> now.engine().effectsInFlight());
     to.current(
-        "raftoral.engine.effects.oldest", "seconds", "How long the oldest of them runs", Tags.empty(),
+        "raftoral.engine.effects.oldest", "seconds", "Age of the oldest running side effect", Tags.empty(),
         now -> now.engine().oldestEffectMs() / MS_PER_SECOND);
     to.current(
-        "raftoral.engine.effects.left", "Side effects that run on here though nobody waits for them",
+        "raftoral.engine.effects.left", "Side effects still running after their timeout or cancellation",
         now -> now.engine().leftEffects());
   }
 
@@ -413,18 +421,18 @@ public final class RaftoralMetrics implements MeterBinder {
   private static void queue(Binding to, String name) {
     Tags tags = Tags.of("queue", name);
     to.gauge(
-        "raftoral.queue.waiting", "", "Runs and side effects that wait in a queue", tags, now -> of(now, name, QueueDescription::waiting));
-    to.gauge("raftoral.queue.capacity", "", "How many may wait in a queue", tags, now -> of(now, name, queue -> queue.limits().waiting()));
+        "raftoral.queue.waiting", "", "Runs and side effects waiting in the queue", tags, now -> of(now, name, QueueDescription::waiting));
+    to.gauge("raftoral.queue.capacity", "", "Maximum number of waiting entries", tags, now -> of(now, name, queue -> queue.limits().waiting()));
     to.gauge(
-        "raftoral.queue.running", "", "Runs and side effects that have a place of a queue", tags,
+        "raftoral.queue.running", "", "Runs and side effects that hold a permit of the queue", tags,
         now -> of(now, name, QueueDescription::running));
-    to.counter("raftoral.queue.begun", "", "Runs and side effects that have begun", tags, now -> of(now, name, QueueDescription::begun));
+    to.counter("raftoral.queue.begun", "", "Runs and side effects dispatched", tags, now -> of(now, name, QueueDescription::begun));
     to.gauge(
-        "raftoral.queue.oldest", "seconds", "How long the first of those that wait has waited", tags,
+        "raftoral.queue.oldest", "seconds", "Age of the oldest waiting entry", tags,
         now -> of(now, name, RaftoralMetrics::oldestSeconds));
   }
 
-  /** 0 of a queue that was deleted. */
+  /** Reads a value of a queue; returns 0 if the queue was deleted. */
   private static double of(Measurements now, String queue, ToDoubleFunction<QueueDescription> value) {
     QueueDescription found = now.queues().get(queue);
     return found == null ? 0 : value.applyAsDouble(found);

@@ -17,27 +17,27 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * Writes down how long things took on a node, in timers with buckets: those of several nodes can be added, and quantiles be taken
- * of the sum.
+ * Records a node's latencies in Micrometer timers with histogram buckets. Buckets can be summed across nodes to
+ * compute cluster-wide quantiles.
  */
 final class Timers implements LatencyRecorder {
-  /** How many names of workflow types there may be. */
+  /** The limit on distinct workflow types in tags. */
   static final int MAX_TYPES = 100;
 
-  /** How many names the effects of one type may have: a type with too many takes none from the others. */
+  /** The limit on distinct effect names in tags. It applies per type, so that one type cannot crowd out the others. */
   static final int MAX_EFFECTS = 25;
 
-  /** From the answer of a memory to a time-out. */
+  /** Buckets for requests, side effects and pauses: 1 ms to 5 minutes. */
   private static final Duration[] SHORT =
       millis(1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 300_000);
 
-  /** Of disks and networks. */
+  /** Buckets for disk and network latencies: 0.1 ms to 10 seconds. */
   private static final Duration[] TINY =
       LongStream.of(100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 500_000, 2_000_000, 10_000_000)
           .mapToObj(micros -> Duration.ofNanos(1_000 * micros))
           .toArray(Duration[]::new);
 
-  /** Workflows take milliseconds, or months. */
+  /** Buckets for runs: 10 ms to 30 days. */
   private static final Duration[] LONG =
       millis(
           10, 50, 200, 1_000, 5_000, 20_000, 60_000, 300_000, 1_800_000, 10_800_000, 86_400_000, 604_800_000, 2_592_000_000L);
@@ -47,7 +47,7 @@ final class Timers implements LatencyRecorder {
   private final TagValues types = new TagValues(MAX_TYPES);
   private final Map<String, TagValues> effects = new ConcurrentHashMap<>();
 
-  /** Looking one up in the registry costs more than writing it down. */
+  /** Caches the timers, because a registry lookup costs more than recording a value. */
   private final Map<Key, Timer> timers = new ConcurrentHashMap<>();
 
   private final Set<String> queues = ConcurrentHashMap.newKeySet();
@@ -56,22 +56,22 @@ final class Timers implements LatencyRecorder {
   private final Timer syncs;
   private final Timer pauses;
 
-  /** What tells the timers of one name apart. */
+  /** Identifies a timer by its name and up to three tag values. */
   private record Key(String name, String first, String second, String third) {}
 
   /**
-   * Timers without times.
+   * Registers the timers that have no variable tags.
    *
-   * @param newQueue is told once of each queue
+   * @param newQueue called once for each queue name
    */
   Timers(MeterRegistry registry, Tags common, Consumer<String> newQueue) {
     this.newQueue = newQueue;
     this.registry = registry;
     this.common = common;
     commands =
-        timer("raftoral.raft.commit", "Commands, from their proposal here until they are applied here", TINY, Tags.empty());
-    syncs = timer("raftoral.log.fsync", "Syncs of the log", TINY, Tags.empty());
-    pauses = timer("raftoral.process.pause", "Times in which no thread of this process was run", SHORT, Tags.empty());
+        timer("raftoral.raft.commit", "Latency from proposing a command until this node applies it", TINY, Tags.empty());
+    syncs = timer("raftoral.log.fsync", "Latency of log syncs", TINY, Tags.empty());
+    pauses = timer("raftoral.process.pause", "Duration of process pauses", SHORT, Tags.empty());
   }
 
   private static Duration[] millis(long... bounds) {
@@ -90,7 +90,10 @@ final class Timers implements LatencyRecorder {
         .register(registry);
   }
 
-  /** As {@code computeIfAbsent}, which locks also for some keys that are there: effects share these maps with the node's threads. */
+  /**
+   * Replaces {@code computeIfAbsent}, which may lock even if the key is present. Side effects share these maps with
+   * the node's own threads.
+   */
   private static <K, V> V of(Map<K, V> map, K key, Function<K, V> make) {
     V known = map.get(key);
     if (known != null) {
@@ -109,7 +112,7 @@ final class Timers implements LatencyRecorder {
             new Key("effect", type, known, name(end)),
             key ->
                 timer(
-                    "raftoral.engine.effect", "Attempts of side effects that ran on this node", SHORT,
+                    "raftoral.engine.effect", "Duration of side effect attempts on this node", SHORT,
                     Tags.of("type", key.first(), "effect", key.second(), "outcome", key.third())))
         .record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -121,7 +124,7 @@ final class Timers implements LatencyRecorder {
             new Key("run", types.of(workflowType), name(status), ""),
             key ->
                 timer(
-                    "raftoral.engine.run", "Runs that have ended while this node led, from their start", LONG,
+                    "raftoral.engine.run", "Duration of runs that ended while this node owned them", LONG,
                     Tags.of("type", key.first(), "status", key.second())))
         .record(millis, TimeUnit.MILLISECONDS);
   }
@@ -133,7 +136,7 @@ final class Timers implements LatencyRecorder {
             new Key("request", operation, outcome, ""),
             key ->
                 timer(
-                    "raftoral.client.request", "Requests of clients to this node, until their answer", SHORT,
+                    "raftoral.client.request", "Latency of client requests to this node", SHORT,
                     Tags.of("operation", key.first(), "outcome", key.second())))
         .record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -161,11 +164,11 @@ final class Timers implements LatencyRecorder {
   }
 
   /**
-   * Values of a tag that come from application code. Each makes time series that are kept for long, so there is a bound: an
-   * id in the name of an effect costs the names that come later, and not the database.
+   * Limits the cardinality of a tag whose values come from application code. Each value creates long-lived time
+   * series. If effect names contain IDs, later names are lost instead of the metrics database being overloaded.
    */
   static final class TagValues {
-    /** Stands for what came after the last one that had room. */
+    /** Replaces all new values once the limit is reached. */
     static final String OTHER = "other";
 
     private final int max;
@@ -175,7 +178,7 @@ final class Timers implements LatencyRecorder {
       this.max = max;
     }
 
-    /** The value itself, or {@link #OTHER}. */
+    /** Returns the value itself, or {@link #OTHER} if it exceeds the limit. */
     String of(String value) {
       return known.contains(value) || known.size() < max && admit(value) ? value : OTHER;
     }

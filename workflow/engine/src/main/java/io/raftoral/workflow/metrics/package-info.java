@@ -1,6 +1,6 @@
 /**
- * Metrics of a node for Micrometer, which is an optional dependency: nothing outside this package touches it. {@code
- * docs/metrics.md} lists the meters.
+ * Exports a node's metrics to Micrometer. Micrometer is an optional dependency that only this package uses.
+ * {@code docs/metrics.md} lists the meters.
  */
 @NullMarked
 package io.raftoral.workflow.metrics;

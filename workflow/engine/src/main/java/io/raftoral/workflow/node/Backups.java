@@ -19,17 +19,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backups that are read from this node: views of its state, few at a time, each released when its last part was read,
- * or when none was asked for in a while. A view costs the disk what changes while it is open.
+ * Serves backups of this node's state from a limited number of open snapshot views. A view is released when it has
+ * been idle for {@link #IDLE_MS}, or when it has been read to the end and a new backup needs the capacity. An open
+ * view retains the disk space of all data that is overwritten meanwhile.
  */
 final class Backups implements AutoCloseable {
-  /** How many may be read at once. */
+  /** How many backups may be read concurrently. */
   static final int MAX_VIEWS = 2;
 
-  /** How long a backup is kept without a request for it. */
+  /** How long a view stays open after its last request. */
   static final long IDLE_MS = 30_000;
 
-  /** About how large a part is. */
+  /** The approximate size of a part. */
   private static final int PART_BYTES = 512 << 10;
 
   private static final byte[] NOTHING = {};
@@ -38,7 +39,7 @@ final class Backups implements AutoCloseable {
   private final Members members;
   private final RequestThreads threads;
 
-  /** What is open, by name: the id of this node and a random number. */
+  /** The open views by name. A name consists of this node's ID and a random number. */
   private final Map<String, Held> views = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
@@ -49,7 +50,7 @@ final class Backups implements AutoCloseable {
     this.threads = threads;
   }
 
-  /** A view, and when a part of it was last asked for. */
+  /** An open view and the time of its last read. */
   private static final class Held {
     private final SnapshotView view;
     private volatile long usedNs = System.nanoTime();
@@ -60,7 +61,7 @@ final class Backups implements AutoCloseable {
       this.view = view;
     }
 
-    /** The part at {@code cursor}, null if the view was let go. */
+    /** Reads the part at {@code cursor}; returns null if the view is closed. */
     synchronized SnapshotView.@Nullable Part read(byte[] cursor) {
       usedNs = System.nanoTime();
       if (closed) {
@@ -77,16 +78,16 @@ final class Backups implements AutoCloseable {
     }
   }
 
-  /** Opens a view and gives its first part. Reads the disk. */
+  /** Opens a view and returns its first part. Reads the disk. */
   Answer begin() {
     if (views.size() >= MAX_VIEWS) {
-      // Only in case that its last part has to be asked for again is a backup kept that was read to the end.
+      // A fully read view is kept only in case the client retries its last part, so it can be released now.
       views.forEach((name, held) -> release(held.finished ? name : ""));
     }
     if (views.size() >= MAX_VIEWS) {
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          members.self().name() + " is giving " + MAX_VIEWS + " backups already: try again when one is done");
+          members.self().name() + " is serving " + MAX_VIEWS + " backups already: try again when one has finished");
     }
     long random = ThreadLocalRandom.current().nextLong();
     String id = HexFormat.of().toHexDigits(random);
@@ -113,7 +114,7 @@ final class Backups implements AutoCloseable {
     return part(name, header, NOTHING);
   }
 
-  /** Gives a part of a view that is open. Reads the disk. */
+  /** Returns a part of an open view. Reads the disk. */
   Answer read(Request.TakeBackup wanted) {
     return part(wanted.view(), NOTHING, wanted.cursor());
   }
@@ -124,7 +125,7 @@ final class Backups implements AutoCloseable {
     try {
       part = held == null ? null : held.read(cursor);
     } catch (IllegalArgumentException e) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, "no part of backup " + name + " begins there");
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST, "no part of backup " + name + " starts at the requested cursor");
     }
     if (part == null) {
       return gone();
@@ -136,7 +137,7 @@ final class Backups implements AutoCloseable {
     return new Answer.BackupPart("", NOTHING, NOTHING, NOTHING);
   }
 
-  /** Which node to ask for a part of {@code view}; null if that is this node, or none. */
+  /** Returns the other member that holds {@code view}; null if this node holds it or no member matches. */
   @Nullable ClusterMember elsewhere(String view) {
     for (ClusterMember member : members.all()) {
       if (!members.isSelf(member) && view.startsWith(member.id() + "/")) {
@@ -146,7 +147,7 @@ final class Backups implements AutoCloseable {
     return null;
   }
 
-  /** Asks the node that holds the view. If it does not answer, the backup is gone. */
+  /** Forwards the request to the node that holds the view. If that fails, the backup is reported as gone. */
   CompletableFuture<Answer> ask(ClusterMember holder, Request.TakeBackup asked, Deadline deadline) {
     return members.ask(holder.id(), asked, deadline.leftMs() * 3 / 4).exceptionally(failure -> gone());
   }
@@ -174,7 +175,7 @@ final class Backups implements AutoCloseable {
     }
   }
 
-  /** Lets go of everything: the node stops. */
+  /** Releases all views when the node stops. */
   @Override
   public void close() {
     closed = true;

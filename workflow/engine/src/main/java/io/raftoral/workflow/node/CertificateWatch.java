@@ -10,12 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Says in time that this node's certificate ends. After that no other node or client talks to it. */
+/** Warns before this node's TLS certificate expires. After expiry, nodes and clients refuse to connect to it. */
 final class CertificateWatch implements AutoCloseable {
-  /** How long before its end a certificate should have been replaced. */
+  /** How long before expiry the warnings start. */
   static final Duration SOON = Duration.ofDays(30);
 
-  /** One that lives for a short time is renewed by a machine, which should have come before this part of it is left. */
+  /**
+   * A short-lived certificate is renewed automatically, so its warnings start only when the remaining validity is
+   * below its lifetime divided by this value.
+   */
   static final int SOON_PART = 5;
 
   private static final Logger log = QueuedLog.of(CertificateWatch.class);
@@ -25,7 +28,7 @@ final class CertificateWatch implements AutoCloseable {
   private final EngineRuntime runtime;
   private final String node;
 
-  /** Null if connections are not protected, or if the certificate is not readable here. */
+  /** Null if TLS is off or this node cannot read the certificate. */
   private final @Nullable TlsContext tls;
 
   private volatile boolean closed;
@@ -47,7 +50,7 @@ final class CertificateWatch implements AutoCloseable {
     if (closed) {
       return;
     }
-    // On the thread for what blocks on the disk: a certificate that was replaced is read again before anything is said.
+    // Runs on the background thread because it reads the disk: a replaced certificate is reloaded before any warning.
     runtime.background(
         () -> {
           List<String> warnings = warnings();
@@ -59,7 +62,7 @@ final class CertificateWatch implements AutoCloseable {
     var _ = runtime.schedule(LOOK.toMillis(), this::look);
   }
 
-  /** For how long the certificate is valid; not a number if there is none. */
+  /** Returns the certificate's remaining validity; NaN if there is no certificate. */
   double leftSeconds() {
     TlsContext context = tls;
     if (context == null) {
@@ -69,7 +72,7 @@ final class CertificateWatch implements AutoCloseable {
     return (context.expiresAtMs() - runtime.nowMs()) / 1_000.0;
   }
 
-  /** What an operator should know, empty if all is well. Reads the files. */
+  /** Returns the current warnings for operators. Reloads the certificate files. */
   List<String> warnings() {
     TlsContext context = tls;
     if (context == null) {
@@ -84,9 +87,9 @@ final class CertificateWatch implements AutoCloseable {
     String end = Instant.ofEpochMilli(context.expiresAtMs()).toString();
     return List.of(
         leftMs <= 0
-            ? "its certificate ended on " + end + ": nobody connects to it any more; replace it"
+            ? "its certificate ended on " + end + ": nodes and clients can no longer connect to it; replace it"
             : "its certificate ends on " + end + ", in " + text(Duration.ofMillis(leftMs))
-                + ": replace it; the node takes the new one by itself");
+                + ": replace it; the node reloads it automatically");
   }
 
   private static String text(Duration left) {

@@ -21,22 +21,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Compares this node's wall clock with those of the other voters, so that one that is off does not move the time of workflows. A
- * leader whose clock is off hands over to a node whose clock is right. Where there is none it acts, and goes by the median.
+ * Detects clock skew by comparing this node's wall clock with those of the other voters, so that a wrong clock does
+ * not shift workflow time. A leader with a skewed clock transfers leadership to a node whose clock is correct. If
+ * there is none, it keeps leading and uses the median of the voters' clocks.
  *
- * <p>It looks on the runtime's thread for timers, and once more whenever this node is about to lead.
+ * <p>The check runs periodically on the runtime's timer thread, and again whenever this node is about to lead.
  */
 final class ClockWatch implements AutoCloseable {
   private static final Logger log = QueuedLog.of(ClockWatch.class);
   private static final long SECONDS_PER_DAY = 86_400;
   private static final long LOOK_MS = 1_000;
 
-  /** How often it looks while it has not heard of all others. */
+  /** The check interval just after startup, while the clocks of some voters are still unknown. */
   private static final long FIRST_LOOK_MS = 20;
 
   /**
-   * After how long a leader that hears of no majority's clocks goes by its own: it is connected to a majority, and those are of
-   * release 0.1.0, which does not tell.
+   * How long a leader waits for the clocks of a majority before it trusts its own. A leader is connected to a
+   * majority, so the missing voters must run release 0.1.0, which does not report its clock.
    */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -56,10 +57,10 @@ final class ClockWatch implements AutoCloseable {
   private long unheardNanos;
   private boolean unheard;
 
-  /** In which term leadership was handed over; the engine sees to it that another node takes it. */
+  /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
   private long handedTerm;
 
-  /** In which term it was logged that no node can take it. */
+  /** The last term in which the lack of a successor was logged. */
   private long warnedTerm;
 
   ClockWatch(
@@ -82,34 +83,34 @@ final class ClockWatch implements AutoCloseable {
     look();
   }
 
-  /** How far this node's clock is ahead of the median, in seconds; NaN if that is not known. */
+  /** Returns how far this node's clock is ahead of the median; NaN if unknown. */
   double offSeconds() {
     Long aheadMs = aheadMs();
     return aheadMs == null ? Double.NaN : aheadMs / 1_000.0;
   }
 
-  /** The same in milliseconds; null if it is not known. */
+  /** Returns how far this node's clock is ahead of the median; null if unknown. */
   @Nullable Long aheadMs() {
     Vote now = vote;
     return now.known() ? -now.aheadMs() : null;
   }
 
-  /** How far the time of workflows is ahead, in seconds. */
+  /** Returns how far workflow time is ahead of real time. */
   double groupAheadSeconds() {
     return clock.aheadMs() / 1_000.0;
   }
 
-  /** What an operator should know, empty if all is well. */
+  /** Returns the current warnings for operators. */
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     Vote now = vote;
     if (now.isOff()) {
-      warnings.add("its clock is " + text(now) + " the others': set it right; until then workflows go by theirs");
+      warnings.add("its clock is " + text(now) + " the others': correct it; until then, workflows use the median of the voters' clocks");
     }
     long aheadMs = clock.aheadMs();
     if (aheadMs > Vote.OFF_MS) {
       warnings.add(
-          "the time of workflows is " + shown(aheadMs) + " ahead, since a clock was: it goes a tenth slower until it fits");
+          "workflow time is " + shown(aheadMs) + " ahead because a clock was wrong: it runs a tenth slower until it matches real time");
     }
     return warnings;
   }
@@ -139,7 +140,7 @@ final class ClockWatch implements AutoCloseable {
     var _ = runtime.schedule(!all && early ? FIRST_LOOK_MS : LOOK_MS, this::look);
   }
 
-  /** Returns whether all voters were heard. */
+  /** Compares the clocks and reacts to skew. Returns whether the clocks of all voters are known. */
   private synchronized boolean compare() {
     List<Long> voters = engine.configuration().voters();
     List<Long> heard = new ArrayList<>();
@@ -162,21 +163,21 @@ final class ClockWatch implements AutoCloseable {
     if (now.isOff() != wasOff) {
       wasOff = now.isOff();
       if (wasOff) {
-        log.warn("The clock of node {} is {} the others': set it right", members.self().name(), text(now));
+        log.warn("The clock of node {} is {} the others': correct it", members.self().name(), text(now));
       } else {
-        log.info("The clock of node {} is right again", members.self().name());
+        log.info("The clock of node {} is no longer skewed", members.self().name());
       }
     }
     engine.ownership().permit().leave("clock", now.isOff());
     RoleChange role = engine.leadership().role();
-    // Before its workflows are active here, a leader that is asked to hand over does nothing.
+    // A leader ignores a transfer request until its engine is active.
     if (now.isOff() && role.leads() && handedTerm != role.term() && engine.status().active()) {
       group.status(raft -> runtime.schedule(0, () -> handOver(raft, now)));
     }
     return heard.size() == voters.size() && !voters.isEmpty();
   }
 
-  /** A leader does not wait for ever for the others to say what their clocks show. */
+  /** Makes a leader trust its own clock once it has waited too long for the clocks of a majority. */
   private void actAlone() {
     long nowNanos = runtime.nanoTime();
     if (!engine.leadership().role().leads()) {
@@ -193,12 +194,12 @@ final class ClockWatch implements AutoCloseable {
     long successor = successor(raft, now);
     if (successor != Message.NOBODY && !closed) {
       log.warn(
-          "Node {} hands leadership over to {}, whose clock is right", members.self().name(), members.nameOf(successor));
+          "Node {} transfers leadership to {}, whose clock is correct", members.self().name(), members.nameOf(successor));
       engine.transferLeadership(successor);
     }
   }
 
-  /** Who is to lead from now on; none if that was asked before, or if no other node can. */
+  /** Chooses the next leader; returns none if a transfer was already requested in this term or no node qualifies. */
   private synchronized long successor(Status raft, Vote now) {
     if (handedTerm == raft.term()) {
       return Message.NOBODY;
@@ -212,10 +213,10 @@ final class ClockWatch implements AutoCloseable {
         return peer.node();
       }
     }
-    // It is looked again: others may be slow, or down.
+    // The next check tries again: the other nodes may be lagging or down for now.
     if (warnedTerm != raft.term()) {
       warnedTerm = raft.term();
-      log.warn("Node {} goes on leading although its clock is off: nobody else can", members.self().name());
+      log.warn("Node {} remains leader although its clock is skewed: no other node can take over", members.self().name());
     }
     return Message.NOBODY;
   }
@@ -226,24 +227,24 @@ final class ClockWatch implements AutoCloseable {
   }
 
   /**
-   * What the wall clocks of the voters say together: their median, which is right as long as most of them are.
+   * The median of the voters' wall clocks, which is correct as long as a majority of the clocks is.
    *
-   * @param known whether a majority was heard
+   * @param known whether the clocks of a majority are known
    * @param aheadMs how far the median is ahead of this node's clock
    */
   record Vote(boolean known, long aheadMs) {
-    /** A clock that is further from the median is off. */
+    /** A clock that differs from the median by more than this is skewed. */
     static final long OFF_MS = 5_000;
 
     static final Vote UNKNOWN = new Vote(false, 0);
 
     /**
-     * Counts.
+     * Computes the median. All offsets are in milliseconds ahead of this node's clock.
      *
-     * @param voters how many there are
-     * @param heard how far the clocks of those that were heard are ahead of this node's, itself included if it votes
-     * @param group how far the group's time is ahead, if there is any. Of two clocks that differ it tells the right one, which goes
-     *     on from where it was. Where there is none yet, the earlier one counts: time can leap ahead later, but not back
+     * @param voters the number of voters
+     * @param heard the known clock offsets of voters, including this node's if it is a voter
+     * @param group the offset of workflow time, if there is one yet. It breaks a tie in favour of the clock that has
+     *     not jumped. Without it the earlier clock wins, because workflow time can jump forward later but never back
      */
     static Vote of(int voters, List<Long> heard, OptionalLong group) {
       if (heard.size() <= voters / 2) {
@@ -257,12 +258,12 @@ final class ClockWatch implements AutoCloseable {
       return new Vote(true, clocks.get((clocks.size() - 1) / 2));
     }
 
-    /** Whether a clock that is so far ahead of this node's is right. */
+    /** Whether a clock that is {@code otherAheadMs} ahead of this node's is within the tolerance of the median. */
     boolean agreesWith(long otherAheadMs) {
       return known && Math.abs(otherAheadMs - aheadMs) <= OFF_MS;
     }
 
-    /** Whether this node's clock is off. */
+    /** Whether this node's clock is skewed. */
     boolean isOff() {
       return known && !agreesWith(0);
     }

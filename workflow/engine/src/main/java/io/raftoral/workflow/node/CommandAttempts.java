@@ -15,19 +15,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command on its way to whoever carries it out: the leader, or the process that acts for the workflow, however often that
- * moves. Commands are idempotent by their ids, so one may be repeated even if an earlier attempt may have been executed; that one
- * may have been is remembered, for then the end of the time means "unknown".
+ * Routes one command to the node that executes it, the leader or the workflow's owner, and retries until the deadline.
+ * Commands are idempotent by ID, so a retry is safe even if an earlier attempt may have been executed. In that case a
+ * timeout is reported as an unknown outcome.
  *
- * <p>One hop: a node that was sent a forwarded command and is not the one to carry it out refuses it, and the first node tries again.
+ * <p>A command is forwarded one hop. A node that receives a forwarded command and is not its destination rejects it,
+ * and the first node retries.
  */
 final class CommandAttempts {
-  /** How often it is looked whether a node that has not answered yet still acts for the workflow. */
+  /** How often to check whether a node that has not responded yet still owns the workflow. */
   private static final long LOOK_MS = 250;
 
   private final Request.Command request;
 
-  /** The same as it came, for another node. */
+  /** The request as it was received, for forwarding. */
   private final Request sent;
 
   private final boolean forwarded;
@@ -37,13 +38,13 @@ final class CommandAttempts {
   private final Members members;
   private final RequestThreads threads;
 
-  /** Whether an attempt is under way, or ended without telling how. */
+  /** Whether an attempt is in flight or ended with an unknown outcome. */
   private volatile boolean maybeExecuted;
 
-  /** How often it has paused. */
+  /** The number of retries so far, which determines the backoff. */
   private volatile int pauses;
 
-  /** What kept the last attempt from succeeding; null while none has failed. */
+  /** Why the last attempt failed; null if none has failed. */
   private volatile @Nullable String problem;
 
   CommandAttempts(
@@ -87,7 +88,7 @@ final class CommandAttempts {
       refuseForwarded();
     } else if (destination == Message.NOBODY) {
       String why = replica.nobodyFor(request);
-      problem = why == null ? members.self().name() + " knows nobody who could carry it out" : why;
+      problem = why == null ? members.self().name() + " knows no node that can execute it" : why;
       again();
     } else {
       there(destination);
@@ -126,7 +127,7 @@ final class CommandAttempts {
   }
 
   private void failedHere(Throwable failure, boolean before) {
-    // A node that stops forgets what it proposed, and that may be committed all the same.
+    // A stopping node forgets its proposals, but they may still commit.
     Answer refused =
         failure instanceof NodeStoppedException
             ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, String.valueOf(failure.getMessage()))
@@ -140,7 +141,7 @@ final class CommandAttempts {
     maybeExecuted = true;
     String name = members.nameOf(destination) + " at " + members.addressOf(destination);
     CompletableFuture<Answer> asked = members.ask(destination, sent, deadline.leftMs());
-    // Whoever sets it says what comes next: the node's answer, or a look that has found another one in its place.
+    // The response and the check for a new owner race to set this flag. The winner decides what happens next.
     AtomicBoolean over = new AtomicBoolean();
     Futures.whenDone(
         asked,
@@ -160,7 +161,10 @@ final class CommandAttempts {
     }
   }
 
-  /** A node whose applying hangs is there, and never answers. Others get its workflows long before the request's time is over. */
+  /**
+   * Schedules a check that retries the command if the workflow has a new owner. A node whose applier hangs stays
+   * connected but never responds, and it loses its workflows long before the request's deadline.
+   */
   private void lookLater(long destination, String name, CompletableFuture<Answer> asked, AtomicBoolean over) {
     Supplier<@Nullable Answer> look =
         () -> {
@@ -168,7 +172,7 @@ final class CommandAttempts {
           if (present == destination || present == Message.NOBODY) {
             lookLater(destination, name, asked, over);
           } else if (over.compareAndSet(false, true)) {
-            problem = name + " has not answered, and does not act for the workflow any more";
+            problem = name + " has not responded and no longer owns the workflow";
             attempt();
           }
           return null;
@@ -185,7 +189,7 @@ final class CommandAttempts {
 
   private void failed(String leader, Throwable failure, boolean before) {
     if (failure instanceof InvalidProtocolBufferException) {
-      problem = leader + " answered what this node does not understand: " + failure.getMessage();
+      problem = leader + " sent a response that this node cannot decode: " + failure.getMessage();
       again();
       return;
     }
@@ -203,7 +207,10 @@ final class CommandAttempts {
     }
   }
 
-  /** Leadership moves, and nodes stop: those pass. Everything else is the client's to know. */
+  /**
+   * Retries after transient failures, such as a leader change or a stopping node. Any other response goes to the
+   * client.
+   */
   private void finishOrRepeat(Answer reply) {
     if (!(reply instanceof Answer.Refused refused)) {
       answer.complete(reply);
@@ -214,7 +221,7 @@ final class CommandAttempts {
         problem = refused.message();
         again();
       }
-      // This attempt was not carried out; an earlier one may have been.
+      // This attempt was not executed, but an earlier one may have been.
       case OVERLOADED ->
           answer.complete(
               maybeExecuted ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, refused.message()) : refused);
@@ -222,13 +229,13 @@ final class CommandAttempts {
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one attempt follows another
+  @SuppressWarnings("NonAtomicVolatileUpdate") // attempts are sequential
   private void again() {
     threads.later(deadline.pauseLeftMs(pauses++), this::attempt);
   }
 
   private void refuseForwarded() {
-    String message = members.self().name() + " is not the one to carry it out";
+    String message = members.self().name() + " is not the leader or owner that executes this command";
     answer.complete(new Answer.Refused(maybeExecuted ? Refusal.OUTCOME_UNKNOWN : Refusal.NO_LEADER, message));
   }
 
@@ -237,7 +244,7 @@ final class CommandAttempts {
     return maybeExecuted
         ? new Answer.Refused(
             Refusal.OUTCOME_UNKNOWN, request.shown() + " was not confirmed in time, and may have been carried out" + last)
-        : new Answer.Refused(Refusal.NO_LEADER, "no leader took " + request.shown() + " in time" + last);
+        : new Answer.Refused(Refusal.NO_LEADER, "no leader accepted " + request.shown() + " in time" + last);
   }
 
   private static boolean isUnknown(Answer answer) {

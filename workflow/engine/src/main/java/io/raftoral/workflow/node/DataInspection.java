@@ -15,28 +15,29 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a node's data directory holds, for people. Changes nothing in it; the node may be running, and what is seen of its
- * state is then what it last made durable.
+ * A read-only report on the contents of a node's data directory. The node may be running; the report then shows its
+ * last durable state.
  *
- * @param groups ascending
+ * @param groups in ascending order of group ID
  */
 public record DataInspection(Identity identity, List<GroupData> groups) {
 
   /**
-   * One group's data.
+   * The stored data of one Raft group.
    *
-   * @param log what the log holds
-   * @param applied which prefix of the log the durable state contains
-   * @param runs how many runs there are, by status
+   * @param log a summary of the log
+   * @param applied the last log entry that the durable state includes
+   * @param runs the number of runs by status
    */
   public record GroupData(LogReport log, SnapshotMetadata applied, Map<RunStatus, Long> runs) {}
 
   /**
-   * Reads a directory.
+   * Inspects a data directory.
    *
-   * @param verify whether to read everything and compare it with its checksums, as well
-   * @param progress told how far that has come, on the calling thread
-   * @throws io.raftoral.storage.StorageException if it is no node's directory, is damaged, or of a newer format
+   * @param verify whether to also read all data and verify its checksums
+   * @param progress receives the progress of the verification, on the calling thread
+   * @throws io.raftoral.storage.StorageException if the directory is not a data directory, is corrupt, or has a newer
+   *     format
    */
   public static DataInspection of(Path directory, boolean verify, Inspector.Progress progress) {
     return Inspector.inspect(

@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Looks at the room on this node's disk, tells the other nodes, and as a leader does what {@link Advice} says. On a
- * thread of its own: a disk that hangs must hold up nothing else.
+ * Monitors this node's free disk space and reports it to the other nodes. On the leader it also follows the
+ * {@link Advice}. It has its own thread, so that a hanging disk delays nothing else.
  */
 final class DiskWatch implements AutoCloseable {
-  /** Room that is too little to lead: what the write-ahead log may take by itself. */
+  /** A node with less free space than this should not lead: the write-ahead log alone may need this much. */
   static final long LOW_BYTES = 256 << 20;
 
-  /** On a small disk this part of it is too little, if that is less. */
+  /** On a small disk, the threshold is the disk size divided by this value, if that is lower. */
   static final int LOW_PART = 8;
 
-  /** When less than this part of the disk is left, runs that are kept for ever are worth a warning. */
+  /** Unlimited retention causes a warning when free space falls below the disk size divided by this value. */
   static final int SCARCE_PART = 4;
 
   private static final long MIB = 1 << 20;
@@ -52,22 +52,22 @@ final class DiskWatch implements AutoCloseable {
 
   private volatile NodeCondition condition = NodeCondition.SILENT;
 
-  /** Whether the disk fills up, and runs that have ended are kept for ever. */
+  /** Whether the disk is filling up while ended runs are kept forever. */
   private volatile boolean collects;
 
-  /** Whether somebody has removed the node's files, or put others in their place. */
+  /** Whether the data directory was removed or replaced while the node was running. */
   private volatile boolean gone;
 
-  /** Why new workflows are refused here, null if they are not. */
+  /** Why this node rejects new workflows; null if it accepts them. */
   private volatile @Nullable String refusal;
 
-  /** In which term leadership was handed over; the engine sees to it that another node takes it. */
+  /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
   private long handedTerm;
 
   /**
-   * Watches from {@link #begin} on.
+   * Creates the monitor; {@link #begin} starts it.
    *
-   * @param keepsForEver whether runs that have ended are never removed
+   * @param keepsForEver whether ended runs are never deleted
    */
   DiskWatch(
       DataDirectory directory, NodeEnvironment.DiskSpace space, Members members, Group group, WorkflowEngine engine, NettyTransport transport,
@@ -86,19 +86,19 @@ final class DiskWatch implements AutoCloseable {
     thread.start();
   }
 
-  /** How this node is, as the others are told. */
+  /** Returns the disk condition that this node reports to the others. */
   NodeCondition condition() {
     return condition;
   }
 
-  /** What an operator should know, empty if all is well. */
+  /** Returns the current warnings for operators. */
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     if (gone) {
       warnings.add(gone());
     }
     if (condition.diskLow()) {
-      warnings.add("only " + text(condition.freeDiskBytes()) + " of disk left: the node stops when that is gone");
+      warnings.add("only " + text(condition.freeDiskBytes()) + " of disk left: the node stops when the disk is full");
     }
     if (collects && !condition.diskLow()) {
       warnings.add(collecting());
@@ -111,8 +111,8 @@ final class DiskWatch implements AutoCloseable {
   }
 
   private String gone() {
-    return "its data directory " + directory.path() + " was removed or replaced while it runs, so that all its data are lost when it stops:"
-        + " start it anew if the others are well, and if they are not take a backup before";
+    return "its data directory " + directory.path() + " was removed or replaced while the node was running, so its data will be lost when it stops:"
+        + " restart it if the other nodes are healthy; otherwise take a backup first";
   }
 
   private String collecting() {
@@ -134,7 +134,7 @@ final class DiskWatch implements AutoCloseable {
   private void look() throws InterruptedException {
     measure();
     transport.tell(condition);
-    // Where workflows have owners, each node makes way with its share.
+    // If workflows are shared among owners, a node that is low on disk space hands off its share.
     engine.ownership().permit().leave("disk", condition.diskLow());
     RoleChange role = engine.leadership().role();
     if (!role.leads()) {
@@ -147,17 +147,17 @@ final class DiskWatch implements AutoCloseable {
       Advice advice =
           Advice.of(condition, status.get(LOOK_MS, TimeUnit.MILLISECONDS), transport::condition, members::nameOf);
       refuse(advice.refusal());
-      // Before its workflows are active here, a leader does not hand over.
+      // A leader does not transfer leadership until its engine is active.
       if (advice.successor() != Message.NOBODY && handedTerm != role.term() && engine.status().active()) {
         handedTerm = role.term();
         log.warn(
-            "Node {} has only {} of disk left, and hands leadership over to {}, which has {}",
+            "Node {} has only {} of disk left, and transfers leadership to {}, which has {}",
             members.self().name(), text(condition.freeDiskBytes()), members.nameOf(advice.successor()),
             text(transport.condition(advice.successor()).freeDiskBytes()));
         engine.transferLeadership(advice.successor());
       }
     } catch (ExecutionException | TimeoutException | RaftoralException e) {
-      log.debug("Node {} could not see to its disk", members.self().name(), e);
+      log.debug("Node {} could not complete its disk space check", members.self().name(), e);
     }
   }
 
@@ -179,12 +179,12 @@ final class DiskWatch implements AutoCloseable {
     try {
       NodeEnvironment.Room room = space.room();
       long low = Math.min(LOW_BYTES, room.totalBytes() / LOW_PART);
-      // Once it is low, half as much again ends that: what is freed a little at a time must not be told each time.
+      // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as space is freed.
       condition = new NodeCondition(room.freeBytes(), room.freeBytes() < (was ? low + low / 2 : low));
       collects =
           keepsForEver && room.freeBytes() < room.totalBytes() / SCARCE_PART && engine.status().endedRuns() > 0;
     } catch (IOException e) {
-      log.debug("Node {} cannot tell how much room its disk has", members.self().name(), e);
+      log.debug("Node {} cannot determine its free disk space", members.self().name(), e);
       condition = NodeCondition.SILENT;
     }
     if (collects && !collected) {
@@ -195,7 +195,7 @@ final class DiskWatch implements AutoCloseable {
           "Node {} has only {} of disk left, and stops when that is gone: make room on the disk of its data directory",
           members.self().name(), text(condition.freeDiskBytes()));
     } else if (was && !condition.diskLow()) {
-      log.info("Node {} has room on its disk again", members.self().name());
+      log.info("Node {} has enough free disk space again", members.self().name());
     }
   }
 
@@ -206,7 +206,7 @@ final class DiskWatch implements AutoCloseable {
     if (why != null && !did) {
       log.warn("Node {} refuses new workflows for now: {}", members.self().name(), why);
     } else if (why == null && did) {
-      log.info("Node {} does not refuse new workflows for want of disk any more", members.self().name());
+      log.info("Node {} no longer refuses new workflows for lack of disk space", members.self().name());
     }
   }
 
@@ -215,35 +215,35 @@ final class DiskWatch implements AutoCloseable {
     thread.interrupt();
   }
 
-  /** Room as people read it. */
+  /** Formats a size in MiB. */
   private static String text(long bytes) {
     return bytes / MIB + " MiB";
   }
 
   /**
-   * What a leader does about full disks. A node whose disk is full stops, in the middle of what it does, when its log needs
-   * room: a leader makes way before, and where that does not help, nothing new begins, so that what has begun may end.
+   * The leader's response to low disk space. A node stops abruptly when its log cannot grow, so the leader transfers
+   * leadership before that. If a transfer would not help, new workflows are rejected so that open ones can finish.
    *
-   * @param successor the node to hand leadership to, {@link Message#NOBODY} for none
-   * @param refusal why new workflows are refused, null if they are not
+   * @param successor the node to transfer leadership to; {@link Message#NOBODY} for none
+   * @param refusal why new workflows are rejected; null if they are accepted
    */
   record Advice(long successor, @Nullable String refusal) {
-    /** Nothing is amiss. */
+    /** No action is needed. */
     static final Advice NONE = new Advice(Message.NOBODY, null);
 
     /**
-     * A successor has twice the room of this leader, and so much more. So leadership cannot go round in a circle among disks
-     * that are all full.
+     * A successor needs twice the leader's free space plus this margin, so that leadership cannot cycle among nodes
+     * whose disks are all nearly full.
      */
     static final long CLEARLY_MORE_BYTES = 64 * MIB;
 
     /**
-     * Advice for a leader.
+     * Decides what the leader should do.
      *
-     * @param own how this node is
-     * @param raft as this leader sees the group
-     * @param others how another node is, as far as is known
-     * @param names of nodes
+     * @param own the leader's disk condition
+     * @param raft the leader's Raft status
+     * @param others returns the last known condition of another node
+     * @param names returns the name of a node
      */
     static Advice of(
         NodeCondition own, Status raft, LongFunction<NodeCondition> others, LongFunction<@Nullable String> names) {
@@ -260,19 +260,19 @@ final class DiskWatch implements AutoCloseable {
           Message.NOBODY, ofVoters(raft.confState().voters(), id -> id == raft.node() ? own : others.apply(id), names));
     }
 
-    /** Why new workflows are refused, where nothing is to be said of the leader: most voters could not write them down. */
+    /** Returns a reason to reject new workflows if the voters with enough space are no majority; otherwise null. */
     static @Nullable String ofVoters(
         List<Long> voters, LongFunction<NodeCondition> conditions, LongFunction<@Nullable String> names) {
       List<Long> full = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
       if (voters.size() - full.size() > voters.size() / 2) {
         return null;
       }
-      return "most voters have hardly any disk left: "
+      return "most voters are low on disk space: "
           + String.join(
               ", ", full.stream().map(id -> names.apply(id) + " " + text(conditions.apply(id).freeDiskBytes())).toList());
     }
 
-    /** The voter with the most room that can take over; none if none has clearly more than this node. */
+    /** Returns the eligible voter with the most free space; none if no voter has clearly more than this node. */
     private static long successor(NodeCondition own, Status raft, LongFunction<NodeCondition> others) {
       long least = 2 * own.freeDiskBytes() + CLEARLY_MORE_BYTES;
       return MemberChanges.successors(raft)

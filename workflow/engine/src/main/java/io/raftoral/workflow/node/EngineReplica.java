@@ -33,29 +33,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The replica of production: the engine and its Raft group. */
+/** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
-  /** How long the first starts of a new cluster wait for members that are not up. */
+  /** How long the first workflow starts in a new cluster wait for members that are down. */
   private static final long START_PATIENCE_MS = 1_000;
 
-  /** How long for shares, when all members have been up. JVMs that have just begun may take more than a second. */
+  /** How long those starts wait for the initial slot assignment. Cold JVMs may need more than a second. */
   private static final long SHARING_PATIENCE_MS = 3_000;
 
-  /** How long they wait if all members are, and only have to say it: a slow disk may make that take a while. */
+  /** How long those starts wait for the announcements of members that are up, which a slow disk can delay. */
   private static final long LONG_START_PATIENCE_MS = 30_000;
 
-  /** A log that takes no line for so long is a matter for an operator: nothing else tells. */
+  /** Log output that stalls this long causes a status warning, because it cannot be reported in the log. */
   private static final long LOG_STALLS_SECONDS = 5;
 
   private final WorkflowEngine engine;
   private final boolean resultsDiffer;
 
-  /** When the first start was asked for in a new cluster, and whether starts are held back no more. */
+  /** When the first workflow start was requested in a new cluster. */
   private volatile long firstStartNanos;
 
+  /** Whether workflow starts are no longer delayed. */
   private volatile boolean begun;
 
-  /** When a start was held back first because the work is being shared out. */
+  /** When a start was first delayed by the initial slot assignment. */
   private volatile long sharingNanos;
   private final Group group;
   private final Members members;
@@ -70,11 +71,11 @@ final class EngineReplica implements Replica {
   private final Executor workers;
 
   /**
-   * Joins what belongs together.
+   * Creates the replica.
    *
-   * @param identity knows the founders and the origin
-   * @param console where the node's console is, null if it has none
-   * @param workers for what reads the disk
+   * @param identity provides the initial members and the origin
+   * @param console the URL of the node's console; null if it has none
+   * @param workers runs tasks that read the disk
    */
   EngineReplica(
       WorkflowEngine engine,
@@ -115,7 +116,7 @@ final class EngineReplica implements Replica {
       return MembershipRequests.execute(changes, change);
     }
     if (command instanceof Request.ChangeSchedule && !engine.ownership().owners().types().isEmpty()) {
-      // Another node may have created it, and told its client so before this one has applied that.
+      // Another node may have created the schedule and acknowledged it before this node has applied it.
       return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
     }
     RefusedException early = begins(command) ? tooEarly() : null;
@@ -175,9 +176,11 @@ final class EngineReplica implements Replica {
   }
 
   /**
-   * Holds the first starts of a new cluster back until its members have announced which release they run: runs keep the format in
-   * which they begin, and a client may be quicker than the last member. Those that are not up after a while are taken to run the
-   * release of the others. Null if runs may begin; otherwise a refusal after which the start is sent again.
+   * Delays the first starts in a new cluster until its members have announced their releases. A run keeps the format
+   * in which it starts, and a client may be faster than the last member. Members that stay down are assumed to run the
+   * same release as the others.
+   *
+   * @return a retryable rejection, or null if runs may start
    */
   private @Nullable RefusedException tooEarly() {
     if (begun || !engine.views().mayRaiseFormat()) {
@@ -195,10 +198,13 @@ final class EngineReplica implements Replica {
       return null;
     }
     return new RefusedException(
-        RefusedException.Code.UNAVAILABLE, "the cluster is new, and its members have not all said which release they run; try again");
+        RefusedException.Code.UNAVAILABLE, "the cluster is new, and not all members have announced their release yet; try again");
   }
 
-  /** Holds them back a little longer until each node has its share of the work, or the leader would get all that come at once. */
+  /**
+   * Delays the first starts until each node has its share of the slots. Otherwise the leader would own an initial
+   * burst.
+   */
   private @Nullable RefusedException sharingOut() {
     if (!engine.isSharingOut()) {
       return null;
@@ -211,10 +217,10 @@ final class EngineReplica implements Replica {
       begun = true;
       return null;
     }
-    return new RefusedException(RefusedException.Code.UNAVAILABLE, "the cluster is new, and its work is being shared out; try again");
+    return new RefusedException(RefusedException.Code.UNAVAILABLE, "the cluster is new, and its slots are still being assigned to the nodes; try again");
   }
 
-  /** Whether a member runs, and is going to announce itself. */
+  /** Whether a member is running and can be expected to announce itself. */
   private boolean isUp(long node) {
     return node == members.self().id()
         || transport.isConnected(node)
@@ -246,7 +252,7 @@ final class EngineReplica implements Replica {
     }
     CompletableFuture<RunEnd> end = engine.waits().end(await.workflowId(), await.run());
     CompletableFuture<Answer> readable = end.thenApplyAsync(found -> engine.views().forClients(found).answer(), workers);
-    // A wait that is given up frees its place in the engine.
+    // An abandoned wait is removed from the engine.
     Futures.whenEnded(readable, () -> end.cancel(false));
     return readable;
   }
@@ -260,7 +266,7 @@ final class EngineReplica implements Replica {
           public void confirmed(long index) {
             CompletableFuture<@Nullable Void> applied = engine.waits().index(index);
             Futures.whenDone(applied, barrier::complete, barrier::completeExceptionally);
-            // A read whose time is over waits for nothing.
+            // A read that has timed out stops waiting for the index.
             Futures.whenEnded(barrier, () -> applied.cancel(false));
           }
 
@@ -343,7 +349,7 @@ final class EngineReplica implements Replica {
         labels);
   }
 
-  /** What an operator should know of this node. */
+  /** Returns all current warnings about this node for operators. */
   List<String> warnings() {
     List<String> problems = engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
     return Stream.of(problems, disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), log())
@@ -357,10 +363,13 @@ final class EngineReplica implements Replica {
         ? List.of()
         : List.of(
             "its log has taken no line for " + seconds + " s, and " + QueuedLog.dropped()
-                + " are lost: see whether its disk is full, or who should read it");
+                + " are lost: check for a full disk or a stalled log consumer");
   }
 
-  /** A node that has yet to learn that it votes is shown as one that does not: its vote is not to be counted on. */
+  /**
+   * Returns the role to display. A node that does not know yet that it votes is a learner: its vote cannot be relied
+   * on.
+   */
   private static String role(Status raft, long self) {
     boolean votes = raft.confState().voters().contains(self) || raft.confState().votersOutgoing().contains(self);
     return votes && !raft.amnesic() || raft.role() == RoleName.LEADER ? name(raft.role()) : "learner";

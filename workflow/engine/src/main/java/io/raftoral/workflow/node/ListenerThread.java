@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Calls the user's listener on a thread of its own, in the order of events: it may log, and whoever logs may wait for ever. Only
- * checkpoints are told of where they are applied, since there may be a hundred thousand a second. What the listener throws is
- * logged.
+ * Calls the user's listener on a dedicated thread, in event order, because a listener may block indefinitely, for
+ * example when it logs. Only checkpoint events are delivered on the apply thread, since there may be 100,000 per
+ * second. Exceptions from the listener are logged.
  */
 final class ListenerThread implements NodeListener, AutoCloseable {
-  /** Events that a listener has not been told yet. It hangs if there are more. */
+  /** The limit on undelivered events. Beyond it the listener is assumed to hang, and events are dropped. */
   static final int MAX_WAITING = 10_000;
 
-  /** How long a node that stops waits for its listener. */
+  /** How long a stopping node waits for its listener. */
   private static final long LAST_EVENTS_MS = 1_000;
 
   private static final Logger log = QueuedLog.of(ListenerThread.class);
@@ -26,7 +26,7 @@ final class ListenerThread implements NodeListener, AutoCloseable {
   private final NodeListener listener;
   private final Workers thread;
 
-  /** The thread that is in the listener now. */
+  /** The thread that is currently calling the listener. */
   private volatile @Nullable Thread calling;
 
   ListenerThread(String node, NodeListener listener) {
@@ -82,7 +82,7 @@ final class ListenerThread implements NodeListener, AutoCloseable {
           });
     } catch (RejectedExecutionException e) {
       if (!thread.isShutdown()) {
-        log.warn("{} has not returned for long, and misses an event", listener.getClass().getName());
+        log.warn("Listener {} is not keeping up, so an event was dropped", listener.getClass().getName());
       }
     }
   }
@@ -95,14 +95,14 @@ final class ListenerThread implements NodeListener, AutoCloseable {
     }
   }
 
-  /** Tells the listener what there is left, and does not wait for long. */
+  /** Delivers the remaining events, waiting at most {@link #LAST_EVENTS_MS}. */
   @Override
   public void close() {
     thread.shutdown();
     awaitEnd();
   }
 
-  /** The listener is told nothing more. */
+  /** Discards the remaining events and closes. */
   void kill() {
     thread.getQueue().clear();
     close();
@@ -110,12 +110,12 @@ final class ListenerThread implements NodeListener, AutoCloseable {
 
   private void awaitEnd() {
     if (Thread.currentThread().equals(calling)) {
-      // It is the listener that stops the node.
+      // The listener itself is stopping the node, so it must not wait for its own thread.
       return;
     }
     try {
       if (!thread.awaitTermination(LAST_EVENTS_MS, TimeUnit.MILLISECONDS)) {
-        log.warn("{} does not return", listener.getClass().getName());
+        log.warn("Listener {} has not returned; the node stops without waiting for it", listener.getClass().getName());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -2,15 +2,15 @@ package io.raftoral.workflow.node;
 
 import io.raftoral.workflow.engine.run.LatencyRecorder;
 
-/** A node that can be measured; the metrics ask for it. */
+/** A node as a source of metrics. */
 public interface Measured {
 
-  /** What the node has counted up to now; of a node that does not {@linkplain #answers answer}, what is known. */
+  /** Returns the current values, or the last known ones if the node is not {@linkplain #answers responsive}. */
   Measurements measurements();
 
-  /** Whether the node runs and its loop answers. One that does not leads nothing, whatever it said last. */
+  /** Whether the node is running and its driver loop responds. If not, its last reported role is meaningless. */
   boolean answers();
 
-  /** Where listeners for durations are registered. */
+  /** Returns the registry for latency recorders. */
   LatencyRecorder.All latencies();
 }

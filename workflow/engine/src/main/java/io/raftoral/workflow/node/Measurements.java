@@ -16,21 +16,21 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
- * What all layers of a node have counted, taken at about the same time.
+ * A snapshot of the counters and gauges of all layers of a node, read at about the same time.
  *
- * @param raft the group as the loop sees it
- * @param logBytes what the log takes on disk and in memory
- * @param stateBytes what the state takes on disk and in memory
- * @param leaderChanges how often this node learned of another leader than the last one
- * @param snapshotsInstalled states that were received and have taken the place of this node's own
- * @param proposalMicros how long commands took from being proposed here until they were applied here
- * @param refusedStarts how many starts were refused to those who asked this node, by {@linkplain #refusals cause}
- * @param condition how much room the disk has
- * @param clockOffSeconds how far this node's wall clock is ahead of the voters' median; NaN if that is not known
- * @param timeAheadSeconds how far the time of workflows is ahead of real time
- * @param certificateSeconds for how long this node's certificate is valid; NaN if it has none
- * @param queues in which runs wait, by name
- * @param warnings how many things an operator should see to, as {@code raftoral cluster status} says
+ * @param raft the group's status as the driver loop reports it
+ * @param logBytes the size of the log on disk and in memory
+ * @param stateBytes the size of the state on disk and in memory
+ * @param leaderChanges how many leader changes this node has observed
+ * @param snapshotsInstalled how many received snapshots have replaced this node's state
+ * @param proposalMicros the latency from proposing a command until it is applied, both on this node
+ * @param refusedStarts how many starts by this node's clients were rejected, by {@linkplain #refusals cause}
+ * @param condition the free disk space
+ * @param clockOffSeconds how far this node's wall clock is ahead of the voters' median; NaN if unknown
+ * @param timeAheadSeconds how far workflow time is ahead of real time
+ * @param certificateSeconds the remaining validity of this node's certificate; NaN if it has none
+ * @param queues the queues by name
+ * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
  */
 public record Measurements(
@@ -54,7 +54,7 @@ public record Measurements(
     Map<String, QueueDescription> queues,
     int warnings,
     List<HealthChecks.CheckResult> healthChecks) {
-  /** Every cause that a refusal may have. */
+  /** Returns the tag values of all rejection causes. */
   public static List<String> refusals() {
     return Stream.of(Refusal.values()).map(Measurements::cause).toList();
   }

@@ -48,9 +48,9 @@ final class Members extends MemberTable {
   }
 
   /**
-   * Whether the owner of a certificate may make this request. What nodes tell of themselves, and what they propose for the workflows
-   * that they act for, is taken from that very node alone: a client could make the cluster wait for a type that nobody lacks, or write
-   * into any journal.
+   * Whether the holder of a certificate may make this request. Announcements and an owner's proposals are accepted
+   * only from the node that they name, and divergence reports only from members. Otherwise a client could make the
+   * cluster wait for a workflow type that no node lacks, or write to any journal.
    */
   boolean mayAsk(CertificateIdentity asker, Request request) {
     return switch (request) {
@@ -72,12 +72,13 @@ final class Members extends MemberTable {
   }
 
   /**
-   * Asks another node for its own response: it asks nobody in turn. Fails as its channel does, or with {@link
-   * InvalidProtocolBufferException} if this node cannot read the response.
+   * Sends a request to another node, which responds itself without forwarding it. Fails with the channel's error, or
+   * with {@link InvalidProtocolBufferException} if this node cannot decode the response.
    *
-   * <p>If the request is for a workflow's owner that this node cannot reach, it goes to the leader, which forwards it. Every owner reaches
-   * the leader, or it loses its workflows. A read takes that route as soon as the direct one fails. A command takes it when the caller
-   * retries, because the caller has to know that the first attempt may have been executed.
+   * <p>If the request is for a workflow's owner that this node cannot reach, it goes to the leader, which forwards it.
+   * Every owner reaches the leader, or it loses its workflows. A read takes that route as soon as the direct one
+   * fails. A command takes it when the caller retries, because the caller has to know that the first attempt may have
+   * been executed.
    */
   CompletableFuture<Answer> ask(long node, Request request, long timeoutMs) {
     if (reachability.isUnreachable(node) && canRelay(node, request)) {

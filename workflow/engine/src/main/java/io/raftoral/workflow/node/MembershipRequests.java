@@ -120,8 +120,8 @@ record MembershipRequests(
   public void removed(List<String> remainingMembers) {
     String message =
         "node " + settings.name() + " was removed from cluster " + settings.cluster() + ", whose members are now "
-            + String.join(", ", remainingMembers) + ": ask one of them, and stop this node; its data directory "
-            + settings.dataDir() + " is of no use any more, and its name is not used again";
+            + String.join(", ", remainingMembers) + ": connect to one of them, and stop this node; its data directory "
+            + settings.dataDir() + " is no longer needed, and its name is not used again";
     log.warn("This {}", message);
     server.stop(message);
     listener.removed(settings.name());

@@ -9,21 +9,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk space and the wall clock that a node sees: a seam, so that tests can fill a disk and set a clock wrong.
+ * The disk space and wall clock that a node observes. Tests replace them to simulate a full disk or clock skew.
  *
- * @param space how much room the data have; null for what the operating system says
- * @param wallClock in milliseconds since 1970
+ * @param space the source of disk space readings; null to query the operating system
+ * @param wallClock returns milliseconds since the Unix epoch
  */
 record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
-  /** As it is. */
+  /** The actual disk and the system clock. */
   static final NodeEnvironment REAL = new NodeEnvironment(null, System::currentTimeMillis);
 
-  /** How much room a node's data have. */
+  /** Reports the disk space available for a node's data. */
   interface DiskSpace {
-    /** Asks the operating system. */
+    /** Reads the current free and total space. */
     Room room() throws IOException;
 
-    /** The file systems of log and state, mostly one: whichever has less room counts. */
+    /**
+     * Monitors the file systems of the log and the state, usually the same one, and reports the one with less free
+     * space.
+     */
     static DiskSpace of(DataDirectory directory) throws IOException {
       List<FileStore> stores =
           List.of(Files.getFileStore(directory.logPath()), Files.getFileStore(directory.statePath()));
@@ -41,9 +44,9 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
   }
 
   /**
-   * Room at one moment.
+   * One reading of disk space.
    *
-   * @param freeBytes what this process may still write
+   * @param freeBytes the space that this process can still use
    * @param totalBytes the size of the file system
    */
   record Room(long freeBytes, long totalBytes) {}

@@ -46,19 +46,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a node, opened in the order of their dependence and closed in the reverse one. Directory first, because
- * it keeps everybody else out; then stores, engine, driver; the port last, because from then on others talk to the node.
+ * The components of a node, opened in dependency order and closed in reverse. The data directory comes first because
+ * its lock excludes other processes. The stores, engine and driver follow. The port comes last because it admits
+ * requests.
  */
 final class NodeParts {
-  /** The workflow group's id: there is one. */
+  /** The ID of the node's only Raft group. */
   static final long GROUP = NodeAssembly.GROUP;
 
-  /** How many waits for a result are allowed for each request: they cost memory and nothing else. */
+  /** The limit on waits for results, as a multiple of the request limit. A wait costs only memory. */
   private static final int WAITS_PER_REQUEST = 16;
 
   /**
-   * A shadow's thread reads its journal up to so much later, and eight times as much if hundreds of workflows are busy. They take several
-   * steps in that time, which cost one waking of the thread instead of one each. That is less than the default election timeout.
+   * How long a shadow may delay reading its journal; eight times as long if hundreds of workflows are busy. The steps
+   * taken in that time cost one thread wakeup instead of one each. The delay stays below the default election timeout.
    */
   private static final int SHADOW_LAG_MS = 50;
 
@@ -82,16 +83,16 @@ final class NodeParts {
   private final UserCodeWatch userCode;
   private final EngineReplica replica;
 
-  /** How other nodes are asked, by their numbers. */
+  /** The request channels to other nodes, by node ID. */
   private final Map<Long, WatchedChannel> watched = new ConcurrentHashMap<>();
 
   /**
-   * Opens everything, and lets it run.
+   * Opens and starts all components.
    *
-   * @param environment what the node finds on its machine
-   * @param console where the node's console is, null if it has none
-   * @param onFailure told, on a thread that must not be blocked, when the node cannot go on
-   * @throws ConfigurationException if something cannot be opened; whatever was is closed again
+   * @param environment the disk space and wall clock
+   * @param console the URL of the node's console; null if it has none
+   * @param onFailure called after a fatal error; it must not block
+   * @throws ConfigurationException if a component cannot be opened; those already opened are closed
    */
   NodeParts(
       NodeSettings settings,
@@ -197,7 +198,7 @@ final class NodeParts {
     }
   }
 
-  /** What all layers have counted. */
+  /** Collects the metrics of all layers. */
   Measurements measurements(NodeSettings settings, Status raft) {
     return new Measurements(
         settings.cluster(),
@@ -222,12 +223,12 @@ final class NodeParts {
         engine.healthChecks().results());
   }
 
-  /** The port that was really bound. */
+  /** Returns the port that was actually bound. */
   int port() {
     return transport.localAddress().getPort();
   }
 
-  /** Closes everything in order, handing over and writing down what there is. */
+  /** Closes all components in order, handing off work and flushing pending writes. */
   void closeAll() {
     assembly.close();
   }
@@ -255,7 +256,8 @@ final class NodeParts {
 
   private RequestChannel channel(long node) {
     RequestChannel channel = NodeAssembly.requestChannel(transport, node);
-    // Mostly without the map's locks, which workflows' threads would share with the timer that asks for permits.
+    // The fast path avoids the map's locks, which workflow threads would share with the timer that renews the owner
+    // lease.
     WatchedChannel known = watched.get(node);
     return known != null && known.watches(channel)
         ? known
@@ -271,7 +273,10 @@ final class NodeParts {
     return NodeAssembly.controlChannel(transport, node);
   }
 
-  /** Reads the files that tell codes and releases apart: a release may be put in their place while this process goes on. */
+  /**
+   * Reads the fingerprint and release of the code now, because a deployment may replace its files while this process
+   * runs.
+   */
   private static void readCode(WorkflowType<?, ?> type) {
     var _ = CodePrint.of(type.code());
     var _ = CodeRelease.of(type.code());

@@ -32,11 +32,11 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts nodes for {@link io.raftoral.workflow.NodeBuilder}, and makes their data directories of backups: the state, and a log
- * that begins where the state ends.
+ * Starts nodes for {@link io.raftoral.workflow.NodeBuilder} and restores data directories from backups. A restored
+ * directory contains the state and an empty log that continues from the state's index.
  *
- * <p>Every node of a new cluster is given the same backup, so all begin with the same prefix of one log, as if they had
- * received a snapshot. The configuration that the state names is replaced by the members of the new cluster.
+ * <p>Every node of a new cluster is restored from the same backup, so all start with the same log prefix, as if they
+ * had received a snapshot. The configuration in the state is replaced by the members of the new cluster.
  */
 public final class NodeStarter implements NodeProvider {
   /** For the service loader. */
@@ -53,8 +53,8 @@ public final class NodeStarter implements NodeProvider {
   }
 
   /**
-   * Fills an empty directory with the beginning of a new cluster, whose origin becomes the backup's id. The whole backup is
-   * checked before anything is written.
+   * Restores a backup into an empty directory to bootstrap a new cluster, whose origin is the backup's ID. The whole
+   * backup is verified before anything is written.
    */
   @Override
   public Backup restore(Restored node, Path file) {
@@ -69,15 +69,15 @@ public final class NodeStarter implements NodeProvider {
   }
 
   /**
-   * The id of the cluster {@code name} that is made of a backup: a copy beside the original, whose side effects are others. All
-   * its nodes find the same one without asking each other.
+   * Derives the ID of a cluster that is restored under a different {@code name}. Such a copy may run alongside the
+   * original, so its side effects must be distinguishable. All its nodes derive the same ID without communicating.
    */
   private static String clusterId(Backup backup, String name) {
     byte[] both = (backup.id() + "/" + name).getBytes(StandardCharsets.UTF_8);
     return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(both).getMostSignificantBits());
   }
 
-  /** Fills a directory for a node that takes its place again in the cluster that the backup is of. */
+  /** Restores the directory of a node that rejoins the cluster from which the backup was taken. */
   @Override
   public Backup rejoin(Restored node, Path file) {
     Identity owner = identity(node);
@@ -85,7 +85,7 @@ public final class NodeStarter implements NodeProvider {
     if (!backup.cluster().equals(owner.cluster())) {
       throw new ConfigurationException(
           "backup " + file + " is of cluster '" + backup.cluster() + "', not of '" + owner.cluster()
-              + "': a node can only join the cluster again that it belonged to");
+              + "': a node can only rejoin the cluster that it belonged to");
     }
     HardState forgetful = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
     fill(node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, forgetful);

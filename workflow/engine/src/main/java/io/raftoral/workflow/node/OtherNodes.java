@@ -24,15 +24,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Answers that this node does not give alone: what others know better, and what each node says of itself. */
+/**
+ * Serves reads that involve other nodes: those that the owner or leader answers better, and those sent to all members.
+ */
 final class OtherNodes {
-  /** How long a node is given to answer before it counts as unreachable. */
+  /** How long a node has to respond before it is reported as unreachable. */
   private static final long NODE_TIMEOUT_MS = 3_000;
 
-  /** How long a status waits for the digest of the state: less than nodes wait for each other's status. */
+  /** How long a status request waits for the state digest. Less than nodes wait for each other's status. */
   private static final long DIGEST_MS = 1_000;
 
-  /** How long this node may take to find out what it has missed of the members. */
+  /** How long this node waits to catch up on membership changes. */
   private static final long CATCH_UP_MS = 500;
 
   private final Replica replica;
@@ -40,13 +42,13 @@ final class OtherNodes {
 
   private final Executor workers;
 
-  /** The digest that is being computed, for all who ask meanwhile: that reads the whole state. */
+  /** The digest computation in flight. Concurrent callers share it because it reads the whole state. */
   private final AtomicReference<@Nullable CompletableFuture<StateImage.Digest>> digesting = new AtomicReference<>();
 
-  /** The newest one; of nothing if there was none yet. */
+  /** The latest digest; empty until the first one is computed. */
   private volatile StateImage.Digest lastDigest = new StateImage.Digest(0, "");
 
-  /** Asks through {@code members}; {@code workers} may block on the disk. */
+  /** Creates the reader; {@code workers} may block on the disk. */
   OtherNodes(Replica replica, Members members, Executor workers) {
     this.replica = replica;
     this.members = members;
@@ -54,11 +56,12 @@ final class OtherNodes {
   }
 
   /**
-   * What runs do, as the node sees it that acts for them. The threads of the others stand where its threads work, so they mostly know
-   * that too. But they cannot tell whether that node's replica goes on, and if their own does not, they would speak of themselves.
+   * Forwards a read about what runs are doing to the owner or leader. A shadow usually waits at the same point as the
+   * owner's replica, but it cannot tell whether that replica is progressing, and a blocked shadow would report its own
+   * problem.
    *
-   * @param own this node's answer, which counts if the other one has no better one
-   * @return {@code own}, or null if the other node is asked: that answers then
+   * @param own this node's response, which is used if the other node has no better one
+   * @return {@code own}, or null if the request was forwarded and is completed asynchronously
    */
   @Nullable Answer better(Request.Read question, Answer own, RequestServer.Pending asked) {
     if (saysThatCodeMayGo(question, own)) {
@@ -70,7 +73,7 @@ final class OtherNodes {
     if (best == members.self().id() || best == Message.NOBODY || !knowsBetter(question, own)) {
       return own;
     }
-    // Half of the time is left for this node's own answer.
+    // Half of the time is reserved for falling back to the local response.
     Futures.whenDone(
         members.ask(best, question, asked.deadline().leftMs() / 2),
         told -> asked.answer().complete(told instanceof Answer.Refused || isOlder(told, own) ? own : told),
@@ -93,17 +96,17 @@ final class OtherNodes {
   }
 
   /**
-   * That no run needs some code is true only if every node says so: one that still has older code would let more runs pass a changed
-   * place, and there are runs whose code some nodes alone have.
+   * Confirms with all nodes that no run needs the old code of a change. A node that still has the older code would let
+   * more runs pass the changed point, and only some nodes have the code of certain runs.
    *
-   * @return what such a node says, or {@code own} if there is none
+   * @return the response of a node that disagrees, or {@code own} if none does
    */
   private CompletableFuture<Answer> objection(Request.Read question, Answer own, Deadline deadline) {
     return askAll(CompletableFuture.completedFuture(own), question, deadline, answer -> answer, member -> own)
         .thenApply(all -> all.stream().filter(answer -> !saysThatCodeMayGo(question, answer)).findFirst().orElse(own));
   }
 
-  /** Whether the node that acts for a workflow is asked in place of this one, which lacks its code: that answers then. */
+  /** Forwards a query to the workflow's owner if this node lacks the code. Returns whether it was forwarded. */
   boolean answers(Request.Query query, RequestServer.Pending asked) {
     long owner = replica.lacksCode(query.workflowId()) ? replica.owner(query.workflowId()) : Message.NOBODY;
     if (owner == members.self().id() || owner == Message.NOBODY) {
@@ -121,7 +124,7 @@ final class OtherNodes {
         || own instanceof Answer.Described described && described.description().summary().endedAt() == null;
   }
 
-  /** Whether the leader has a release that does not say what runs do. */
+  /** Whether the remote response comes from an older release that does not report activities. */
   private static boolean isOlder(Answer told, Answer own) {
     return told instanceof Answer.Described leaders
         && own instanceof Answer.Described mine
@@ -130,7 +133,7 @@ final class OtherNodes {
         && !mine.description().activities().isEmpty();
   }
 
-  /** What all nodes do about a run, in the order of their names; this one does {@code own}. */
+  /** Returns every node's replica of a run, ordered by node name; {@code own} is this node's. */
   CompletableFuture<List<RunReplica>> replicas(Request.Replicas question, RunReplica own, Deadline deadline) {
     return askAll(
         CompletableFuture.completedFuture(own),
@@ -141,15 +144,15 @@ final class OtherNodes {
   }
 
   /**
-   * This node's view of itself, without asking the others.
+   * Returns this node's status without contacting other nodes.
    *
-   * @param brief whether the digest that was computed last will do, however old it is
+   * @param brief whether to reuse the last digest, regardless of its age
    */
   CompletableFuture<NodeStatus> own(boolean brief) {
     return brief ? replica.status(lastDigest) : digest().thenCompose(replica::status);
   }
 
-  /** The state's digest, or the last one there is if this one takes long. */
+  /** Computes the state digest, falling back to the previous one after {@link #DIGEST_MS}. */
   private CompletableFuture<StateImage.Digest> digest() {
     CompletableFuture<StateImage.Digest> running = new CompletableFuture<>();
     CompletableFuture<StateImage.Digest> before = digesting.compareAndExchange(null, running);
@@ -174,8 +177,9 @@ final class OtherNodes {
   }
 
   /**
-   * All nodes, in the order of their names; those that do not answer in time are listed as unreachable. Who has changed the
-   * members sees that here, whichever node is asked. Where no leader can be reached, the list is the one that this node knows.
+   * Returns the status of all nodes, ordered by name. Nodes that do not respond in time are listed as unreachable. A
+   * read barrier ensures that a client sees its own membership changes on any node. If no leader is reachable, the
+   * local member list is used.
    */
   CompletableFuture<ClusterStatus> statuses(boolean brief, Deadline deadline) {
     long patienceMs = Math.max(1, Math.min(CATCH_UP_MS, deadline.leftMs() / 4));
@@ -200,11 +204,11 @@ final class OtherNodes {
   }
 
   /**
-   * Asks all members in parallel.
+   * Sends a request to all members in parallel.
    *
-   * @param own this node's answer
-   * @param read gives null for an answer that makes no sense
-   * @param missing stands for a node that has not answered
+   * @param own this node's result
+   * @param read converts a response; returns null if the response is unexpected
+   * @param missing supplies the result for a node without a usable response
    */
   private <T> CompletableFuture<List<T>> askAll(
       CompletableFuture<T> own,
@@ -212,7 +216,7 @@ final class OtherNodes {
       Deadline deadline,
       Function<Answer, @Nullable T> read,
       Function<ClusterMember, T> missing) {
-    // A quarter of the time is left for the answer's way back.
+    // A quarter of the time is reserved for returning the response to the client.
     long timeoutMs = Math.max(1, Math.min(NODE_TIMEOUT_MS, deadline.leftMs() * 3 / 4));
     List<CompletableFuture<T>> asked = new ArrayList<>();
     for (ClusterMember member : members.all()) {

@@ -7,23 +7,23 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Notices that no thread of this process was run for a while, by having one that wants to run all the time. A node that is
- * paused for an election timeout loses leadership, and its log shows no reason for that but this.
+ * Detects process pauses by measuring how late a sleeping thread wakes up. A node that pauses for an election timeout
+ * loses leadership, and nothing else in its log would explain why.
  *
- * <p>The clock that measures durations stands still while a machine is suspended. All that a process sees of that is a time
- * of day that leaps ahead afterwards, so such a leap counts as a pause, though somebody may have set the clock.
+ * <p>The monotonic clock stops while a machine is suspended, so the process sees only a forward jump of the wall
+ * clock. Such a jump therefore counts as a pause, although the clock may just have been set.
  */
 final class PauseWatch implements AutoCloseable {
-  /** Shorter ones are in the nature of operating systems and garbage collectors. */
+  /** Shorter pauses are normal for operating systems and garbage collectors, and are ignored. */
   static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final Logger log = QueuedLog.of(PauseWatch.class);
   private static final long NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Clocks are set by less in the course of things. */
+  /** Smaller wall clock jumps are routine adjustments. */
   static final long MIN_LEAP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How often the log says so at most. */
+  /** The minimum interval between warnings. */
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String node;
@@ -31,7 +31,7 @@ final class PauseWatch implements AutoCloseable {
   private final LatencyRecorder latencies;
   private final Thread thread;
 
-  /** When the log said so last. */
+  /** When the last warning was logged. */
   private long saidNanos = System.nanoTime() - QUIET_NANOS;
 
   PauseWatch(String node, Duration electionTimeout, LatencyRecorder latencies) {
@@ -62,7 +62,10 @@ final class PauseWatch implements AutoCloseable {
     }
   }
 
-  /** The nap has taken so long, and so long by the time of day. */
+  /**
+   * Records a pause if a sleep took too long: {@code nanos} on the monotonic clock, {@code dayNanos} on the wall
+   * clock.
+   */
   void slept(long nanos, long dayNanos, long nowNanos) {
     boolean leapt = dayNanos - nanos >= MIN_LEAP_NANOS;
     long lateNanos = (leapt ? dayNanos : nanos) - NAP_NANOS;
@@ -74,10 +77,10 @@ final class PauseWatch implements AutoCloseable {
       saidNanos = nowNanos;
       log.warn(
           leapt
-              ? "The clock of node {} leapt {} ms ahead, and the others may have elected another leader: its machine was"
-                  + " suspended, or somebody has set the clock"
-              : "The process of node {} was not run for {} ms, and the others may have elected another leader: look for"
-                  + " garbage collection, swapping, or a limit on its processors",
+              ? "The clock of node {} jumped {} ms ahead, and the others may have elected another leader: its machine was"
+                  + " suspended, or the clock was set"
+              : "The process of node {} was paused for {} ms, and the others may have elected another leader: look for"
+                  + " garbage collection, swapping, or CPU throttling",
           node, TimeUnit.NANOSECONDS.toMillis(lateNanos));
     }
   }

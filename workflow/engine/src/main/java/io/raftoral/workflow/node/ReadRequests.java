@@ -16,11 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers what changes nothing: a read waits until this node has applied what was acknowledged before, and the end of a run is
- * awaited where it was asked for. Nothing here blocks; what reads the disk does so on the threads of {@link RequestThreads}.
+ * Serves read-only requests. A read waits until this node has applied all previously acknowledged commands. A wait for
+ * a run's result stays on the node that received it. No method blocks: disk reads run on {@link RequestThreads}.
  */
 final class ReadRequests {
-  /** How soon a page is tried again whose runs were not all known yet. */
+  /** The delay before retrying a page of runs that this node cannot determine yet. */
   private static final long AGAIN_MS = 5;
 
   private static final String NOT_CONFIRMED = "no leader confirmed the read in time";
@@ -39,20 +39,20 @@ final class ReadRequests {
     backups = new Backups(replica, members, threads);
   }
 
-  /** Answers by the deadline. */
+  /** Serves the request and completes its response by the deadline. */
   void answer(RequestServer.Pending asked) {
     switch (asked.request()) {
       case Request.Query query -> query(query, asked);
       case Request.Read read -> read(asked, () -> own(read, asked));
       case Request.Wait wait -> await(wait, asked);
       case Request.Replicas replicas -> {
-        atDeadline(asked, "the nodes were not asked in time");
+        atDeadline(asked, "timed out while querying the other nodes");
         threads.work(asked.answer(), () -> replicas(replicas, asked));
       }
       case Request.TakeBackup backup -> backup(backup, asked);
       case Request.AskCluster ask -> {
         settle(others.statuses(ask.brief(), asked.deadline()), asked, Answer.Cluster::new);
-        atDeadline(asked, "the nodes were not asked in time");
+        atDeadline(asked, "timed out while querying the other nodes");
       }
       case Request.AskMembers ask -> {
         if (ask.newest()) {
@@ -66,7 +66,7 @@ final class ReadRequests {
         atDeadline(asked, "the state's digest took too long");
       }
       case Request.Command _, Request.Strict _, Request.OfOwner _ ->
-          throw new IllegalArgumentException(asked.request() + " does more than to read");
+          throw new IllegalArgumentException(asked.request() + " is not a read-only request");
     }
   }
 
@@ -88,7 +88,7 @@ final class ReadRequests {
   private void backup(Request.TakeBackup backup, RequestServer.Pending asked) {
     if (backup.view().isEmpty()) {
       if (backup.stale()) {
-        // A node that has just started may have much of its log still to apply.
+        // A node that has just started may still have much of its log to apply.
         atDeadline(asked, "the node has not applied its log in time");
         Futures.whenDone(
             replica.ownBarrier(),
@@ -132,7 +132,7 @@ final class ReadRequests {
           settle(event, asked, Function.identity());
           Futures.whenEnded(answer, () -> event.cancel(false));
         };
-    // An id that was never started must not be waited for.
+    // A wait for an ID that was never started fails immediately.
     Supplier<@Nullable Answer> unknown =
         () ->
             wait instanceof Request.AwaitEnd end && !answer.isDone() && !replica.exists(end.workflowId(), end.run())
@@ -144,14 +144,14 @@ final class ReadRequests {
           () -> {
             waiting.run();
             if (unknown.get() != null) {
-              // A node that has not applied the start yet learns of it behind the barrier.
+              // This node may not have applied the start yet, so check again after a read barrier.
               afterBarrier(asked, unknown, 0);
             }
             return null;
           });
       return;
     }
-    // Ids of workflows and of requests may be used again: a node that lags knows how the run before has ended.
+    // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return the previous result.
     AtomicBoolean begun = new AtomicBoolean();
     afterBarrier(
         asked,
@@ -162,7 +162,7 @@ final class ReadRequests {
         },
         0);
     if (wait instanceof Request.AwaitEnd) {
-      // Without a leader for so long, what this node knows is the newest that can be had.
+      // If no leader confirms the barrier in half of the time, the local state is the best available.
       threads.later(
           asked.deadline().leftMs() / 2,
           answer,
@@ -179,7 +179,10 @@ final class ReadRequests {
     }
   }
 
-  /** Null if this node has yet to find out which runs are meant, and is asked again then, or if another one answers. */
+  /**
+   * Reads the local state. Returns null if the response comes later: from another node, or from a retry because the
+   * matching runs are not known yet.
+   */
   private @Nullable Answer own(Request.Read read, RequestServer.Pending asked) {
     try {
       Answer own = replica.read(read);
@@ -200,9 +203,9 @@ final class ReadRequests {
   }
 
   /**
-   * Answers with what {@code reading} returns, unless that is null, once this node is up to date.
+   * Runs {@code reading} after a read barrier and responds with its result, unless that is null.
    *
-   * @param pauses how often that was tried
+   * @param pauses the number of failed barriers so far
    */
   private void afterBarrier(RequestServer.Pending asked, Supplier<@Nullable Answer> reading, int pauses) {
     if (asked.answer().isDone()) {
@@ -231,7 +234,7 @@ final class ReadRequests {
         failure -> asked.answer().complete(RequestThreads.refusal(failure)));
   }
 
-  /** Lets go of the backups that are being read: the node stops. */
+  /** Releases the open backups when the node stops. */
   void stop() {
     backups.close();
   }

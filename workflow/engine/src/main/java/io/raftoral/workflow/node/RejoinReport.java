@@ -7,14 +7,14 @@ import io.raftoral.raft.message.Message;
 import org.slf4j.Logger;
 
 /**
- * Logs how far a node has come that starts with an empty directory while others have data: until a leader has brought it up to
- * date it neither votes nor answers, and an operator should know what it waits for.
+ * Logs the progress of a node that starts with an empty directory while other nodes have data. Until the leader has
+ * brought it up to date it neither votes nor serves requests, so operators need to know what it is waiting for.
  */
 final class RejoinReport {
   private static final Logger log = QueuedLog.of(RejoinReport.class);
   private static final long LOOK_MS = 500;
 
-  /** How often it is looked before it is said that something is amiss: half a minute. */
+  /** The number of checks between warnings: 30 seconds. */
   private static final int PATIENCE = 60;
 
   private final Members members;
@@ -45,7 +45,7 @@ final class RejoinReport {
     if (leader && !told) {
       told = true;
       log.warn(
-          "Node {} has no data, or not all, but cluster {} has: it gets them from leader {}, and does not vote until it has"
+          "Node {} lacks data that cluster {} has: it fetches the missing entries from leader {}, and does not vote until it has"
               + " them",
           name, members.cluster(), members.nameOf(status.leader()));
     }
@@ -53,14 +53,14 @@ final class RejoinReport {
     if (looks % PATIENCE == 0) {
       if (!leader) {
         log.warn(
-            "Node {} has no data and finds no leader. Start the nodes that have data. If they run, most others have lost theirs:"
-                + " take a stale backup of the one that knows most, and restore it on all nodes. If none has data, start a"
-                + " majority of the founders",
+            "Node {} has no data and finds no leader. Start the nodes that have data. If they are running, a majority has lost its data:"
+                + " take a stale backup of the most up-to-date node, and restore it on all nodes. If none has data, start a"
+                + " majority of the initial members",
             name);
       } else if (status.lastIndex() == 0) {
         log.warn(
-            "Node {} still waits to be taken in by leader {}. A leader of release 0.1.0 cannot do that: stop that node and"
-                + " start it again, so that another one leads. A newer one needs a majority without this node",
+            "Node {} is still waiting to be readmitted by leader {}. A leader of release 0.1.0 cannot do that: restart that node"
+                + " so that another one leads. A newer leader needs a majority without this node",
             name, members.nameOf(status.leader()));
       }
     }

@@ -11,27 +11,27 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's replica of the workflow group, as requests see it: a seam, so that the serving of requests is tested
- * without a cluster. Futures may complete on any thread, also one that must not be blocked.
+ * This node's replica of the workflow group, as seen by request handlers. It is an interface so that request handling
+ * can be tested without a cluster. Futures may complete on any thread, including threads that must not block.
  */
 interface Replica {
 
-  /** Who leads, as far as this node knows. */
+  /** Returns this node's role and the leader that it knows. */
   RoleChange role();
 
   /**
-   * Carries out a command here, or fails with {@code NO_LEADER} if this node is not active. Reads the disk. The answer comes
-   * when the command is applied.
+   * Executes a command on this node, or fails with {@code NO_LEADER} if the node is not active. Reads the disk. The
+   * future completes when the command is applied.
    */
   CompletableFuture<Answer> execute(Request.Command command);
 
   /**
-   * The node that acts for a workflow, whether there is one of this id or not; {@code Message.NOBODY} if that is not known, or if its
-   * process has ended and another node takes over soon.
+   * Returns the node that owns a workflow ID, whether or not the workflow exists. Returns {@code Message.NOBODY} if
+   * the owner is unknown, or if its process has ended and another is about to take over.
    */
   long owner(String workflowId);
 
-  /** The node that carries out a command, likewise. */
+  /** Returns the node that executes a command; {@code Message.NOBODY} if there is none at present. */
   default long destination(Request.Command command) {
     return command.isForOwner() ? owner(command.workflowId()) : role().leader();
   }
@@ -41,12 +41,12 @@ interface Replica {
     return false;
   }
 
-  /** Why {@link #destination} is nobody, if more is to be said than that; null otherwise. */
+  /** Explains why a command has no {@link #destination}; null if there is no specific reason. */
   default @Nullable String nobodyFor(Request.Command command) {
     return null;
   }
 
-  /** Whether another node has to answer queries of a workflow, as this one lacks its code. Reads the disk. */
+  /** Whether this node lacks a workflow's code, so that another node must serve its queries. Reads the disk. */
   default boolean lacksCode(String workflowId) {
     return false;
   }
@@ -56,34 +56,36 @@ interface Replica {
     return "";
   }
 
-  /** Answers the process of another node that acts for workflows. */
+  /** Serves a request from an owner on another node. */
   CompletableFuture<Answer> serve(Request.OfOwner request);
 
-  /** Refuses a request whose JSON has fields that its type does not have. Reads the disk. */
+  /** Rejects a request whose JSON has fields that its type does not declare. Reads the disk. */
   void checkFields(Request request);
 
-  /** Answers from what is applied here. Reads the disk. */
+  /** Serves a read from the locally applied state. Reads the disk. */
   Answer read(Request.Read request);
 
-  /** Completes when what is waited for is applied here. Reads the disk. Cancelling it stops the waiting. */
+  /** Completes when the awaited event is applied locally. Reads the disk. Cancelling the future ends the wait. */
   CompletableFuture<Answer> await(Request.Wait wait);
 
-  /** Who is a member, as it is applied here. */
+  /** Returns the members according to the locally applied state. */
   Answer.Members members();
 
-  /** Completes when what is applied here is at least as new as everything that was acknowledged before this call. */
+  /** Completes when this node has applied every command that was acknowledged before this call. */
   CompletableFuture<@Nullable Void> readBarrier();
 
-  /** Completes when everything is applied here that this node alone knows to be committed. */
+  /** Completes when this node has applied its log up to its own commit index, without contacting the leader. */
   CompletableFuture<@Nullable Void> ownBarrier();
 
-  /** Whether a run of this id is applied here. Reads the disk. */
+  /** Whether the locally applied state has a run with this ID. Reads the disk. */
   boolean exists(String id, long run);
 
-  /** What this node does about a run, after carrying out the decision about it. Reads the disk. */
+  /**
+   * Applies the request's retry or skip decision, if any, and describes the local replica of the run. Reads the disk.
+   */
   RunReplica replica(Request.Replicas asked);
 
-  /** The state as it is applied here, held still. */
+  /** Opens a point-in-time view of the locally applied state. */
   SnapshotView view();
 
   /** The cluster's random ID; empty if this node does not know it yet. */
@@ -91,9 +93,9 @@ interface Replica {
     return "";
   }
 
-  /** Digests the whole state as it is applied here. Reads the disk, for long. */
+  /** Computes a digest of the locally applied state. Slow: it reads the whole state from disk. */
   StateImage.Digest digest();
 
-  /** This node's view of itself, with that digest of its state. */
+  /** Returns this node's status, including the given digest. */
   CompletableFuture<NodeStatus> status(StateImage.Digest digest);
 }

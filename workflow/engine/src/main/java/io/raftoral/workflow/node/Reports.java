@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
-/** What this node tells the leader of itself, as often as it takes until the cluster knows. */
+/** Reports this node's workflow types and divergences to the leader, retrying until they are accepted. */
 final class Reports {
-  /** How many divergences may wait to be told. */
+  /** The limit on queued divergence reports. */
   static final int MAX_WAITING = 1_000;
 
   private static final Logger log = QueuedLog.of(Reports.class);
@@ -46,9 +46,9 @@ final class Reports {
   }
 
   /**
-   * Begins.
+   * Starts reporting.
    *
-   * @param joined whether this node has joined a cluster that was there, and does not vote from the start
+   * @param joined whether this node joined an existing cluster as a learner, and so has to request its promotion
    */
   void begin(boolean joined) {
     announce(0);
@@ -59,8 +59,9 @@ final class Reports {
   }
 
   /**
-   * Says what this node can run, if the cluster does not know: runs begin only in versions that every member has. Looks again
-   * after a while: what this node has applied so far may be old, and a word of its last life may have come late.
+   * Announces this node's workflow types unless the cluster already knows them. Runs start only in versions that every
+   * member has. The check repeats because the local state may be stale, and an announcement from the previous process
+   * generation may be applied late.
    */
   private void announce(int pauses) {
     if (engine.views().nodes().stream()
@@ -73,23 +74,24 @@ final class Reports {
         given -> {
           boolean accepted = given instanceof Answer.Accepted;
           if (!accepted) {
-            log.debug("Node {} could not say yet what it can run: {}", name, given);
+            log.debug("Node {} could not announce its workflow types yet: {}", name, given);
           }
-          // Not at all once the node stops.
+          // The task is dropped if the node is stopping.
           threads.later(accepted ? LOOK_AGAIN_MS : Deadline.pauseMs(pauses), () -> announce(accepted ? pauses : pauses + 1));
         },
-        failure -> log.warn("Node {} cannot say what it can run", name, failure));
+        failure -> log.warn("Node {} cannot announce its workflow types", name, failure));
   }
 
   /**
-   * Tells of replicas that have diverged here, one after the other. A faulty release may let every open run diverge at once:
-   * those that find no room are in this node's log and counted, and told when they diverge again.
+   * Queues a divergence report; reports are sent one at a time. A faulty release can make every open run diverge at
+   * once. Reports that do not fit in the queue are dropped: those divergences are still logged and counted locally,
+   * and are reported if they recur.
    */
   private void diverged(Request.Diverged report) {
     if (diverged.offer(report)) {
       tellNext();
     } else {
-      log.debug("No room for {}", report.shown());
+      log.debug("The report queue is full; dropping {}", report.shown());
     }
   }
 
@@ -114,12 +116,12 @@ final class Reports {
             return;
           }
           if (given instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
-            log.warn("The cluster does not keep {}: {}", report.shown(), refused.message());
+            log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
           }
           diverged.remove();
           threads.later(0, () -> tell(0));
         },
-        failure -> log.warn("Cannot tell the cluster of {}", report.shown(), failure));
+        failure -> log.warn("Cannot send {} to the leader", report.shown(), failure));
   }
 
   private CompletableFuture<Optional<String>> requestPromotion() {

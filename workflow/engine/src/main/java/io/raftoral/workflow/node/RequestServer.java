@@ -31,31 +31,34 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests of clients, of this process and of the network alike, on any node: commands go to {@linkplain
- * CommandAttempts whoever carries them out}, everything else is {@linkplain ReadRequests answered here}. Only clients of this process block, on
- * their own threads.
+ * Serves the requests of in-process and network clients on any node. Commands are {@linkplain CommandAttempts routed
+ * to the node that executes them}; all other requests are {@linkplain ReadRequests served locally}. Only in-process
+ * clients block, on their own threads.
  *
- * <p>Every request is answered by its deadline, whatever becomes of the parts it waits for.
+ * <p>Every request gets a response by its deadline, even if a component that it waits for fails.
  */
 final class RequestServer implements RequestHandler {
-  /** An answer has to arrive before the client gives up: so much of its time, but not more than the second. */
+  /**
+   * A response must arrive before the client times out. The margin for that is the timeout divided by this value, and
+   * at most {@link #MAX_REPLY_MARGIN_MS}.
+   */
   private static final int REPLY_MARGIN_DIVISOR = 10;
 
   private static final long MAX_REPLY_MARGIN_MS = 250;
 
   /**
-   * How long a request of the network may take, whatever it asks for. The server is not told when a client is gone, whose
-   * waits for results hold places until their time is over; one that is still there asks again.
+   * The cap on the timeout of a network request. The server is not notified when a client disconnects, so that
+   * client's waits count against the limit until they expire. A client that is still connected repeats its request.
    */
   static final long MAX_TIMEOUT_MS = 60_000;
 
   /** How many control requests of members may be in flight. Each member has only a few at a time. */
   private static final int MAX_CONTROL_REQUESTS = 1_024;
 
-  /** How long this node tries to tell the leader something, before it begins anew. */
+  /** The timeout of a command that this node itself sends to the leader. The caller retries after it. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /** How much later than its deadline an answer may be for a client of this process. */
+  /** How long past the deadline an in-process client waits for its response. */
   private static final long GRACE_MS = 1_000;
 
   private final Replica replica;
@@ -66,35 +69,35 @@ final class RequestServer implements RequestHandler {
   private final int maxWaits;
   private final LatencyRecorder latencies;
 
-  /** How many starts were refused to those who asked this node, by cause. */
+  /** How many starts by this node's clients were rejected, by cause. */
   private final SortedMap<String, LongAdder> refusedStarts = new TreeMap<>();
 
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicInteger controlRequests = new AtomicInteger();
 
-  /** Numbers the requests. */
+  /** Generates the keys of {@link #pending}. */
   private final AtomicLong numbers = new AtomicLong();
 
-  /** Everything that was not answered yet, by its number. */
+  /** The requests in flight, by sequence number. */
   private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
 
   /**
-   * A request that was not answered yet.
+   * A request in flight.
    *
-   * @param forwarded whether another node sent it on: it then goes no further
+   * @param forwarded whether another node forwarded it, in which case it is not forwarded again
    * @param answer completes by the deadline
    */
   record Pending(Request request, boolean forwarded, Deadline deadline, CompletableFuture<Answer> answer) {}
 
-  /** Why nothing is served any more; null as long as the node runs. */
+  /** Why the server has stopped; null while it is running. */
   private volatile @Nullable String stopped;
 
   /**
-   * Serves requests on {@code replica}.
+   * Creates a server for {@code replica}.
    *
-   * @param maxRequests that are under way at once, waits for a result aside
-   * @param maxWaits for a result, at once
+   * @param maxRequests the limit on concurrent requests, excluding waits for results
+   * @param maxWaits the limit on concurrent waits for results
    */
   RequestServer(
       Replica replica, Members members, RequestThreads threads, int maxRequests, int maxWaits, LatencyRecorder latencies) {
@@ -121,7 +124,7 @@ final class RequestServer implements RequestHandler {
     }
     CertificateIdentity asker = reply.asker();
     if (asker != null && !members.mayAsk(asker, call.request().plain())) {
-      String why = asker + " may not ask this: only a member of the cluster speaks for itself";
+      String why = asker + " may not ask this: the request requires the certificate of the member that it comes from";
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }
@@ -136,10 +139,10 @@ final class RequestServer implements RequestHandler {
   }
 
   /**
-   * Serves one request.
+   * Serves one request and records its metrics.
    *
-   * @param forwarded whether another node sent it on: it then goes no further
-   * @return completes by the deadline, never exceptionally
+   * @param forwarded whether another node forwarded it, in which case it is not forwarded again
+   * @return a future that completes by the deadline, never exceptionally
    */
   CompletableFuture<Answer> serve(Request request, boolean forwarded, Deadline deadline) {
     long beganNanos = System.nanoTime();
@@ -157,7 +160,7 @@ final class RequestServer implements RequestHandler {
     }
   }
 
-  /** What metrics call the requests of clients: few names, none of which holds an id. */
+  /** Returns the value of the {@code operation} tag. The values are few and contain no IDs. */
   private static String operation(Request request) {
     return switch (request) {
       case Request.Start _, Request.StartAgain _ -> "start";
@@ -175,7 +178,7 @@ final class RequestServer implements RequestHandler {
       case Request.AskSchedules _, Request.CreateSchedule _, Request.ChangeSchedule _ -> "schedules";
       case Request.AskQueues _, Request.PutQueue _, Request.ChangeQueue _ -> "queues";
       case Request.AskCluster _, Request.AskNode _ -> "status";
-      // What operators and other nodes ask for.
+      // Administrative requests and requests from other nodes.
       default -> "other";
     };
   }
@@ -189,7 +192,7 @@ final class RequestServer implements RequestHandler {
     };
   }
 
-  /** How many starts were refused to those who asked this node, by the {@linkplain Measurements#refusals cause}. */
+  /** Returns how many starts by this node's clients were rejected, by {@linkplain Measurements#refusals cause}. */
   SortedMap<String, Long> refusedStarts() {
     SortedMap<String, Long> read = new TreeMap<>();
     refusedStarts.forEach((cause, count) -> read.put(cause, count.sum()));
@@ -207,7 +210,7 @@ final class RequestServer implements RequestHandler {
           new Answer.Refused(
               Refusal.OVERLOADED,
               members.self().name() + " has " + most + (waiting ? " waits for results" : " requests")
-                  + " under way, and takes no more for now: try again a little later"));
+                  + " in flight, which is its limit: try again later"));
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Pending asked = new Pending(request, forwarded, deadline, answer);
@@ -232,12 +235,12 @@ final class RequestServer implements RequestHandler {
     return answer;
   }
 
-  /** From now on nothing is served; callers that wait are told {@code reason}. */
+  /** Stops serving. Pending and later requests fail with {@code reason}. */
   void stop(String reason) {
     stopped = reason;
     reads.stop();
     for (Pending waiting : pending.values()) {
-      // A command may be in the log already, and commit without us.
+      // A command may already be in the log and commit without this node.
       boolean maybeExecuted = waiting.request().plain() instanceof Request.Command;
       waiting
           .answer()
@@ -245,7 +248,7 @@ final class RequestServer implements RequestHandler {
     }
   }
 
-  /** Why nothing is served any more; null as long as the node runs. */
+  /** Returns why the server has stopped; null while it is running. */
   @Nullable String stopReason() {
     return stopped;
   }
@@ -258,7 +261,7 @@ final class RequestServer implements RequestHandler {
               () -> {
                 replica.checkFields(strict.asked());
                 if (strict.asked() instanceof Request.Command command) {
-                  // Goes on as it came: this node may not know the type, and the next one may.
+                  // Forwarded unchanged: this node may lack the type, and the destination may be able to check it.
                   new CommandAttempts(command.strictly(), asked, replica, members, threads).run();
                 } else {
                   dispatch(new Pending(strict.asked(), asked.forwarded(), asked.deadline(), asked.answer()));
@@ -275,7 +278,7 @@ final class RequestServer implements RequestHandler {
     }
   }
 
-  /** Takes a command of this node itself to the leader, whoever that is. It has no place among the requests of clients. */
+  /** Sends one of this node's own commands to the current leader. It does not count against the request limits. */
   CompletableFuture<Answer> tellLeader(Request.Command command) {
     String reason = stopped;
     if (reason != null) {
@@ -287,15 +290,15 @@ final class RequestServer implements RequestHandler {
   }
 
   private void send(Reply reply, Answer answer) {
-    // Parts of a backup are best asked for where they come from.
+    // Omitting the leader's address keeps the client on the node that holds the backup.
     long leader = answer instanceof Answer.BackupPart ? Message.NOBODY : replica.role().leader();
     String address = leader == Message.NOBODY ? "" : members.addressOf(leader);
     reply.send(ClientCodec.encode(new ClientCodec.Reply(answer, address)));
   }
 
-  // ------------------------------------------------------------------------------- clients of this process
+  // ------------------------------------------------------------------------------- in-process clients
 
-  /** Asks this node, without a socket. */
+  /** Returns a requester that calls this server directly, without a socket. */
   Requester requester() {
     return new Requester() {
       @Override
@@ -305,7 +308,7 @@ final class RequestServer implements RequestHandler {
 
       @Override
       public void close() {
-        // The node lives on without its client.
+        // Closing the client does not stop the node.
       }
     };
   }
@@ -320,8 +323,8 @@ final class RequestServer implements RequestHandler {
       if (reason != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN) {
         throw new NodeStoppedException(reason);
       }
-      // The server tries again by itself where that helps; only its own refusals come back at once. An attempt that begins
-      // when there is hardly any time left ends with an unknown outcome.
+      // The server retries internally where that helps, so only its own overload rejections are retried here. An
+      // attempt that starts just before the deadline would end with an unknown outcome.
       long pauseMs = Deadline.pauseMs(pauses);
       if (refused.refusal() != Refusal.OVERLOADED || deadline.leftMs() <= 2 * pauseMs) {
         throw exception(request, refused);
@@ -340,11 +343,11 @@ final class RequestServer implements RequestHandler {
     try {
       return answer.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      // The place that the request holds in the server is free again at once, and not only at its deadline.
+      // Frees the request's capacity in the server now instead of at its deadline.
       answer.cancel(false);
       throw interrupted(request, e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new RequestOutcomeUnknownException("the node did not answer: " + describe(request), e);
+      throw new RequestOutcomeUnknownException("the node did not respond: " + describe(request), e);
     }
   }
 
@@ -379,7 +382,7 @@ final class RequestServer implements RequestHandler {
       case Request.AskSchedules _ -> "the schedules";
       case Request.AskQueues _ -> "the queues";
       case Request.AskCluster _, Request.AskNode _, Request.AskMembers _ -> "the status";
-      case Request.OfOwner owner -> "what " + owner.holder() + " brings";
+      case Request.OfOwner owner -> "owner " + owner.holder() + "'s request";
     };
   }
 }

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The threads on which requests are served: one that keeps time, and a few that may block on the disk. Platform
- * threads, because RocksDB holds its thread, and so that no workflow that hogs the carriers of virtual threads stops the
- * serving.
+ * The threads that serve requests: one timer thread and a few workers that may block on the disk. They are platform
+ * threads because a RocksDB call pins its thread, and so that requests are served even if workflows occupy all carrier
+ * threads.
  */
 final class RequestThreads implements AutoCloseable {
   private static final Logger log = QueuedLog.of(RequestThreads.class);
@@ -29,23 +29,26 @@ final class RequestThreads implements AutoCloseable {
   /** Threads that may block on the disk. */
   private static final int WORKERS = 2;
 
-  /** Nothing was done. */
+  /** The response to a request that was not executed because the worker queue is full. */
   static final Answer.Refused OVERLOADED =
-      new Answer.Refused(Refusal.OVERLOADED, "too many requests wait on this node: try again a little later");
+      new Answer.Refused(Refusal.OVERLOADED, "too many requests are queued on this node: try again later");
 
   private final ScheduledThreadPoolExecutor timer;
   private final Workers workers;
   private final StuckWorkers stuckWorkers;
   private final QueryExecutor queries;
 
-  /** Takes the timer's lock in the place of virtual threads. Bounded as requests are: each has a few timers at a time. */
+  /**
+   * Acquires the timer's lock on behalf of virtual threads. The request limits bound its queue: each request has only
+   * a few timers at once.
+   */
   private final Workers setter;
 
   /**
-   * Threads of a node.
+   * Creates the threads.
    *
-   * @param name of the node
-   * @param maxWaiting requests that wait for a thread
+   * @param name the node's name
+   * @param maxWaiting the limit on requests that wait for a worker
    */
   RequestThreads(String name, int maxWaiting) {
     timer = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(name + "-request-timer").factory());
@@ -58,7 +61,7 @@ final class RequestThreads implements AutoCloseable {
     var _ = timer.scheduleWithFixedDelay(stuckWorkers::check, StuckWorkers.CHECK_MS, StuckWorkers.CHECK_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** For what may block on the disk. Rejects more than the bound. */
+  /** Returns an executor for tasks that may block on the disk. It rejects tasks when its queue is full. */
   Executor workers() {
     return task -> workers.execute(() -> stuckWorkers.run(null, task));
   }
@@ -73,19 +76,19 @@ final class RequestThreads implements AutoCloseable {
     return stuckWorkers;
   }
 
-  /** Runs {@code task} on a thread that may block; what it returns is the answer, unless that is null. */
+  /** Runs {@code task} on a worker and completes {@code answer} with its result, unless that is null. */
   void work(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     if (!tryWork(answer, task)) {
       answer.complete(OVERLOADED);
     }
   }
 
-  /** Runs {@code task} in the same way; false, and nothing was done, if too many requests wait for a thread. */
+  /** Runs {@code task} like {@link #work}, but returns false without running it if the queue is full. */
   boolean tryWork(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     return tryWork(null, answer, task);
   }
 
-  /** The same, with a key for {@link StuckWorkers#location}. */
+  /** Tries to run {@code task} on a worker, with a key for {@link StuckWorkers#location}. */
   boolean tryWork(@Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
       workers.execute(() -> stuckWorkers.run(key, () -> complete(answer, task)));
@@ -102,23 +105,23 @@ final class RequestThreads implements AutoCloseable {
         answer.complete(result);
       }
     } catch (RuntimeException | Error e) {
-      // Errors too: the code of a user's input class may throw them, and the caller should not wait in vain.
+      // A user's input class may throw an Error, and the caller should get a response then too.
       answer.complete(refusal(e));
     }
   }
 
-  /** Runs a short task that does not block, later; not at all if the node stops before. */
+  /** Schedules a short, non-blocking task. It does not run if the node stops first. */
   void later(long delayMs, Runnable task) {
     later(delayMs, new CompletableFuture<>(), task);
   }
 
-  /** The same, unless {@code answer} is complete by then. */
+  /** Schedules a short, non-blocking task that is cancelled when {@code answer} completes. */
   void later(long delayMs, CompletableFuture<?> answer, Runnable task) {
-    // A node that stops has answered everything that was pending.
+    // A stopping node has already failed its pending requests, so a rejected task needs no handling.
     set(delayMs, answer, task, () -> {});
   }
 
-  /** Completes {@code answer} with what {@code fallback} returns, if it has not been completed by then. */
+  /** Completes {@code answer} with the result of {@code fallback} if it is still pending at the deadline. */
   void atDeadline(Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
     set(
         deadline.leftMs(),
@@ -139,7 +142,10 @@ final class RequestThreads implements AutoCloseable {
         });
   }
 
-  /** The apply thread and the network's take the timer's lock. They must not stand behind a thread that waits for a carrier. */
+  /**
+   * Runs {@code action} on a platform thread. The apply and network threads also take the timer's lock, and must not
+   * queue behind a virtual thread that is waiting for a carrier.
+   */
   private void onPlatformThread(Runnable action) {
     try {
       if (Thread.currentThread().isVirtual()) {
@@ -147,25 +153,25 @@ final class RequestThreads implements AutoCloseable {
         return;
       }
     } catch (RejectedExecutionException e) {
-      log.debug("A timer is set or called off while the node stops");
+      log.debug("A timer was scheduled or cancelled while the node is stopping");
     }
     action.run();
   }
 
-  /** What a client is told of {@code failure}. */
+  /** Converts {@code failure} into a response for the client. */
   static Answer refusal(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof RaftoralException known) {
       return Answer.Refused.of(known);
     }
     if (cause instanceof CancellationException) {
-      return new Answer.Refused(Refusal.UNAVAILABLE, "the request was called off");
+      return new Answer.Refused(Refusal.UNAVAILABLE, "the request was cancelled");
     }
     if (cause instanceof RejectedExecutionException) {
-      // Futures that go on upon the workers fail so: nothing was done.
+      // A future's continuation was rejected by the workers, so nothing was executed.
       return OVERLOADED;
     }
-    // A defect of ours. It is unknown how far the request came, and the client cannot do anything about it.
+    // A bug in Raftoral. The request may have been executed, and the client cannot fix the cause.
     log.error("A request failed in an unexpected way", cause);
     return new Answer.Refused(Refusal.OUTCOME_UNKNOWN, "the node failed unexpectedly, see its log: " + cause);
   }

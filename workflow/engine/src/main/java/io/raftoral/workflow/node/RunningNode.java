@@ -37,25 +37,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A node that runs, stops, or has failed. A node that failed still holds its port and its directory, and answers
- * requests by saying why it serves none, until it is closed: silence would be harder to understand.
+ * The implementation of {@link RaftoralNode}, which manages a node's lifecycle. A failed node keeps its port and
+ * directory until it is closed, and rejects requests with the reason: an unresponsive node would be harder to
+ * diagnose.
  */
 final class RunningNode implements RaftoralNode, Measured {
   private static final Logger log = QueuedLog.of(RunningNode.class);
 
-  /** How often a leader tries to hand over, for an election timeout each, before it stops all the same. */
+  /**
+   * How many leadership transfers a closing leader attempts, for one election timeout each, before it stops anyway.
+   */
   private static final int HAND_OVER_TRIES = 2;
 
-  /** How often it is looked whether leadership has moved. */
+  /** The polling interval while waiting for a leadership transfer or a drain. */
   private static final long HAND_OVER_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** How long a measurement waits for the loop before the last one is used again. */
+  /** How long a measurement waits for the driver loop before the previous one is reused. */
   private static final long MEASURE_MS = 250;
 
-  /** How long a measurement waits if there is no last one. */
+  /** How long the first measurement waits for the driver loop. */
   private static final long MEASURE_FIRST_MS = 10_000;
 
-  /** A loop that has not answered for so long hangs. */
+  /** A driver loop that has not responded for this long is considered hung. */
   private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final NodeSettings settings;
@@ -65,16 +68,16 @@ final class RunningNode implements RaftoralNode, Measured {
   private final ConsoleProvider.@Nullable Console console;
   private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
 
-  /** As the loop said last. */
+  /** The commit index that the driver loop last reported. */
   private volatile long commitIndex;
 
-  /** Whether this node came without its data and does not vote yet, as the loop said last. */
+  /** Whether this node has lost its data and does not vote yet, as the driver loop last reported. */
   private volatile boolean returning;
 
-  /** The newest measurements, which outlive the node. */
+  /** The latest measurements, which remain available after the node has stopped. */
   private @Nullable Measurements measured;
 
-  /** What the loop was asked last, to measure it, and when. */
+  /** The latest status request to the driver loop for a measurement. */
   private @Nullable CompletableFuture<Status> asked;
 
   private long askedNanos;
@@ -93,25 +96,25 @@ final class RunningNode implements RaftoralNode, Measured {
     String consoleUrl = console == null ? null : console.url();
     parts = new NodeParts(settings, listener, environment, consoleUrl, cause -> Futures.whenEnded(started, () -> failed(cause)));
     client = new ProtocolClient(parts.server.requester(), settings.clientTimeout(), settings.clientInterceptors(), settings.valueCodec());
-    // A failure while the parts were being put together waits for the node to be whole.
+    // A failure during assembly is handled only once the node is fully constructed.
     started.complete(this);
   }
 
   /**
    * Starts a node.
    *
-   * @throws ConfigurationException if the port or the directory cannot be had; nothing is left open then
+   * @throws ConfigurationException if the port or the directory is unavailable; nothing is left open
    */
   public static RaftoralNode start(NodeSettings settings) {
     return start(settings, NodeEnvironment.REAL);
   }
 
-  /** Starts a node in the same way, with another disk or clock. */
+  /** Starts a node with a substitute disk or clock. */
   static RaftoralNode start(NodeSettings settings, NodeEnvironment environment) {
     return start(settings, environment, null);
   }
 
-  /** Starts a node in the same way, with its console, which is closed with it. */
+  /** Starts a node with a console, which is closed together with the node. */
   static RaftoralNode start(NodeSettings settings, NodeEnvironment environment, ConsoleProvider.@Nullable Console console) {
     RunningNode node = new RunningNode(settings, environment, console);
     log.info(
@@ -142,7 +145,7 @@ final class RunningNode implements RaftoralNode, Measured {
       return known;
     }
     try {
-      // Of a node that has failed, disk and certificate still tell what has to be mended.
+      // The disk and certificate metrics of a failed node still show what has to be fixed.
       Status raft =
           state.get() == State.FAILED && known != null
               ? known.raft()
@@ -150,7 +153,7 @@ final class RunningNode implements RaftoralNode, Measured {
       measured = parts.measurements(settings, raft);
     } catch (ExecutionException | TimeoutException | StorageException e) {
       if (known == null) {
-        throw new NodeStoppedException("node " + name() + " does not say how it is");
+        throw new NodeStoppedException("node " + name() + " did not report its metrics");
       }
       log.debug("Node {} cannot be measured at present", name(), e);
     } catch (InterruptedException e) {
@@ -159,7 +162,7 @@ final class RunningNode implements RaftoralNode, Measured {
     return Objects.requireNonNull(measured, "the node was measured once");
   }
 
-  /** One question at a time: a loop that hangs must not find hundreds of them. */
+  /** Requests the Raft status, with at most one request in flight so that they do not pile up at a hung loop. */
   private CompletableFuture<Status> askLoop() {
     CompletableFuture<Status> last = asked;
     if (last != null && !last.isDone()) {
@@ -188,7 +191,7 @@ final class RunningNode implements RaftoralNode, Measured {
     Deadline deadline = Deadline.after(settings.clientTimeout());
     return switch (parts.server.requester().ask(new Request.AskNode(), deadline)) {
       case Answer.Node node -> node.status();
-      case Answer other -> throw new IllegalStateException("a node described itself as " + other);
+      case Answer other -> throw new IllegalStateException("unexpected response to a status request: " + other);
     };
   }
 
@@ -211,7 +214,7 @@ final class RunningNode implements RaftoralNode, Measured {
         parts.engine.healthChecks().problems());
   }
 
-  /** The commit index as the loop said last; it is asked anew, and not waited for but the first time. */
+  /** Requests a fresh commit index and returns the last reported one. Waits only while none has been reported. */
   private long committed() {
     if (state.get() == State.RUNNING) {
       CompletableFuture<Status> raft = new CompletableFuture<>();
@@ -262,20 +265,21 @@ final class RunningNode implements RaftoralNode, Measured {
     }
     parts.server.stop("node " + name() + " was closed");
     if (before == State.RUNNING) {
-      // Whatever becomes of the transfer, no effect of this node runs any more when it closes.
+      // Stop side effects first, so that none is running at close even if the transfer fails.
       parts.engine.stopEffects();
-      // First: it serves no requests any more, and the others need a leader that renews their permits.
+      // Transfer before draining: this node no longer serves requests, and the others need a leader to renew their
+      // leases.
       boolean follows = handOver();
       Ownership ownership = parts.engine.ownership();
       if (ownership.isShared()) {
-        // Another node that closes may hand over to this one meanwhile.
+        // Another closing node may transfer leadership to this one in the meantime.
         BooleanSupplier elected = () -> follows && parts.engine.leadership().role().leads();
         await(() -> elected.getAsBoolean() || parts.engine.drained(), Deadline.after(settings.electionTimeout()));
         if (elected.getAsBoolean()) {
           var _ = handOver();
         }
       } else if (follows && ownership.owners().inForce()) {
-        // Only a leader is to act, so there was nobody to give the workflows to before.
+        // Only the leader may own workflows, so they could not be handed off before the transfer.
         ownership.permit().close(false);
         await(() -> !ownership.acts(), Deadline.after(settings.electionTimeout()));
       }
@@ -304,13 +308,15 @@ final class RunningNode implements RaftoralNode, Measured {
     }
   }
 
-  /** Called when the driver cannot go on; it has stopped already. On its thread, which must not be held up. */
+  /**
+   * Handles a fatal error of the driver, which has already stopped. Runs on the driver's thread and must not block.
+   */
   void failed(Throwable cause) {
     if (!state.compareAndSet(State.RUNNING, State.FAILED)) {
       return;
     }
     log.error(
-        "Node {} has stopped, because going on would be unsafe: {}. It serves nothing until it is restarted; its data"
+        "Node {} has stopped, because continuing would be unsafe: {}. It serves nothing until it is restarted; its data"
             + " is in {}",
         name(), cause.getMessage(), settings.dataDir(), cause);
     parts.server.stop("node " + name() + " has failed and must be restarted: " + cause.getMessage());
@@ -320,16 +326,16 @@ final class RunningNode implements RaftoralNode, Measured {
         .start(
             () -> {
               parts.engine.kill();
-              // Whoever is told may end the process, and the log says why.
+              // Flush the log first: the listener may exit the process, and the log has the reason.
               QueuedLog.awaitWritten();
               listener.failed(name(), cause);
             });
   }
 
   /**
-   * Gives leadership to the follower that has most of the log, and waits until it is gone, if not for long.
+   * Transfers leadership to the most up-to-date follower and waits a bounded time for the transfer.
    *
-   * @return whether this node does not lead any more
+   * @return whether this node is no longer the leader
    */
   private boolean handOver() {
     try {
@@ -342,18 +348,18 @@ final class RunningNode implements RaftoralNode, Measured {
           break;
         }
         parts.engine.transferLeadership(best.get().node());
-        // The core gives a transfer up after as long. Another node may be the best one by then.
+        // The core abandons a transfer after an election timeout. Another follower may be the best choice by then.
         for (Deadline deadline = Deadline.after(settings.electionTimeout()); parts.engine.leadership().role().leads() && !deadline.isOver(); ) {
           LockSupport.parkNanos(HAND_OVER_POLL_NANOS);
         }
       }
     } catch (ExecutionException | TimeoutException e) {
-      log.info("Node {} does not hand over leadership, because its loop does not answer", name());
+      log.info("Node {} cannot transfer leadership because its driver loop is unresponsive", name());
     } catch (InterruptedException e) {
-      // The caller that closes is in a hurry. The cluster elects another leader by itself.
+      // The caller does not want to wait. The cluster elects a new leader without a transfer.
       Thread.currentThread().interrupt();
     } catch (NodeStoppedException e) {
-      log.debug("Node {} had stopped when it was to hand over", name(), e);
+      log.debug("Node {} stopped before it could transfer leadership", name(), e);
     }
     return !parts.engine.leadership().role().leads();
   }

@@ -1,18 +1,18 @@
 /**
- * A node as a whole: settings and their validation, assembly of directory, stores, transport, driver and engine in the
- * right order, and the serving of requests, its own client's and those that arrive over the network.
+ * Assembles and runs a node, and serves the requests of in-process and network clients. A node consists of the data
+ * directory, stores, transport, driver and engine.
  *
- * <p>What happens to a request, in the order of the classes that deal with it:
+ * <p>A request passes through these classes:
  *
  * <pre>
- *   RequestServer     counts it, and tells reads from commands
- *   ReadRequests      answers a read, once this node has applied what was acknowledged before
- *   CommandAttempts   brings a command to the node that acts for its workflow, or leads, until one has carried it out
- *   EngineReplica     there: hands it to the engine (EngineRequests)
+ *   RequestServer     enforces the request limits and separates reads from commands
+ *   ReadRequests      serves a read once this node has applied all previously acknowledged commands
+ *   CommandRouter     routes a command to the workflow's owner or the leader, with retries
+ *   EngineReplica     passes it to the engine (EngineRequests) on that node
  * </pre>
  *
- * Everything else may be used here; {@code metrics} alone depends on it, and the API finds it as a service ({@link
- * io.raftoral.workflow.NodeProvider}).
+ * This package may depend on all others. Only {@code metrics} depends on it; the API loads it as a service
+ * ({@link io.raftoral.workflow.NodeProvider}).
  */
 @NullMarked
 package io.raftoral.workflow.node;
