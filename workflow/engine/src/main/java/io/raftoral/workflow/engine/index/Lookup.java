@@ -54,7 +54,7 @@ final class Lookup {
         // Refused below, like any other invalid token.
       }
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a valid page token for a search with this sort order");
+          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token for this sort order");
     }
   }
 
