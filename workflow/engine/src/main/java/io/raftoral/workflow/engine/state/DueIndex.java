@@ -3,7 +3,9 @@ package io.raftoral.workflow.engine.state;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What has to be done at a time, in applied state: runs to wake, runs to forget, schedules that are due. Any thread. */
+/**
+ * Reads time-triggered work from the applied state: runs to wake, runs to delete and schedules to fire. Thread-safe.
+ */
 public final class DueIndex {
   private final StateReader reader;
   private final KeyLayout keys;
@@ -14,13 +16,13 @@ public final class DueIndex {
   }
 
   /**
-   * A run that sleeps.
+   * A sleeping run.
    *
    * @param wakeMs when it is to be woken
    */
   public record Sleeping(int slot, long run, long wakeMs) {}
 
-  /** Reads what removing these runs will ask for, so that it is in the store's cache by then. */
+  /** Warms the store's cache with the records that deleting these runs will read. */
   public void read(List<Command.Ref> runs) {
     for (Command.Ref ref : runs) {
       RunInfo info = reader.info(ref.slot(), ref.run());
@@ -39,7 +41,7 @@ public final class DueIndex {
     if (info.origin().parent() == RunInfo.Origin.NOBODY) {
       return false;
     }
-    // Whether the one that is asked for is open: the parent, or the run that has taken its place.
+    // Check the newest run of the parent's ID: the parent itself, or the run that has replaced it.
     RunInfo parent = reader.info(info.origin().parentSlot(), info.origin().parent());
     RunInfo newest = parent == null ? null : reader.info(parent.workflowId());
     return newest != null && isOpen(newest);
@@ -61,7 +63,10 @@ public final class DueIndex {
     return head != null && !head.status().ended();
   }
 
-  /** Some runs that sleep and are to be woken before {@code beforeMs}: all of them, or {@code limit}. */
+  /**
+   * Returns up to {@code limit} sleeping runs that are to be woken before {@code beforeMs}, not necessarily the
+   * earliest.
+   */
   public List<Sleeping> asleep(long beforeMs, int limit) {
     List<Sleeping> due = new ArrayList<>();
     for (int slot = 0; slot < KeyLayout.SLOTS && due.size() < limit; slot++) {
@@ -76,7 +81,7 @@ public final class DueIndex {
     return due;
   }
 
-  /** When the first of the runs that sleep is to be woken, {@link RunHead#NEVER} if none is. */
+  /** Returns the earliest wake time of any sleeping run, or {@link RunHead#NEVER} if there is none. */
   public long nextWakeMs() {
     long[] next = {RunHead.NEVER};
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
@@ -90,10 +95,10 @@ public final class DueIndex {
     return next[0];
   }
 
-  /** A schedule that is due. */
+  /** A schedule's ID and its next fire time. */
   public record Due(String id, long dueMs) {}
 
-  /** The first schedules that will be due, at most {@code limit} of them, the earliest first. */
+  /** Returns the next {@code limit} schedules to fire, earliest first. */
   public List<Due> due(int limit) {
     List<Due> due = new ArrayList<>();
     reader.scan(

@@ -8,14 +8,16 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place that a process has asked for, for one of its side effects, as the applier has it in memory. The store has two records of it:
- * the question with its process, and while it is taken, what its queue shows. What each field means stands with {@code AskedPlace} and
- * {@code QueuePlace} in {@code workflow.proto}. Whoever changes it {@linkplain EffectPlaces#changed says so}.
+ * The applier's in-memory state of one side effect's permit, either requested or granted.
+ *
+ * <p>It is stored as two records: the request, under its process, and while the permit is held, the grant, under its
+ * queue. The fields are documented at {@code AskedPlace} and {@code QueuePlace} in {@code workflow.proto}. A caller
+ * that modifies it must call {@link EffectPlaces#changed}.
  */
 final class EffectPlace {
   final Holder holder;
 
-  /** Counts what the process has asked for. */
+  /** The request's sequence number within its process. */
   final long number;
 
   final QueueEntry entry;
@@ -27,16 +29,18 @@ final class EffectPlace {
   long passes;
   long heardFromMs;
 
-  /** The queue that counts it as taken; null while it waits. One that was deleted counts nothing. */
+  /**
+   * The queue that counts the permit as held, or null while the request waits. A deleted queue no longer counts it.
+   */
   @Nullable LiveQueue takenIn;
 
-  /** Who has it, and since when. */
+  /** The run that uses the permit. The next two fields name its side effect and the start time. */
   private Command.Ref takenBy;
 
   private String takenFor;
   private long takenMs;
 
-  // What EffectPlaces knows of its records.
+  // The write state of the two records, maintained by EffectPermitTable.
 
   boolean isChanged;
   boolean isQuestionWritten;
@@ -53,7 +57,7 @@ final class EffectPlace {
     takenFor = effect;
   }
 
-  /** The same turn or place as another one's. */
+  /** Returns a copy with the same ticket and grant state, for another holder. */
   EffectPlace as(Holder other, long otherNumber, Command.Ref of) {
     EffectPlace moved = new EffectPlace(other, otherNumber, entry, of, effect, sinceMs);
     moved.ticket = ticket;
@@ -61,17 +65,17 @@ final class EffectPlace {
     return moved;
   }
 
-  /** Whether it is a {@linkplain KeptTurns turn that a run has kept}. */
+  /** Whether this is a {@linkplain KeptTurns parked waiter}. */
   boolean isKept() {
     return holder.equals(KeptTurns.SLEEPERS);
   }
 
-  /** Whether it was given by a queue that is not there any more, though another one may have its name. */
+  /** Whether the permit was granted by a queue that has since been deleted, and possibly recreated. */
   boolean isOfDeletedQueue() {
     return given && (takenIn == null || takenIn.isDeleted);
   }
 
-  /** An effect has it from now on. */
+  /** Assigns the permit to a side effect. */
   void take(LiveQueue queue, Command.Ref by, String name, long nowMs) {
     takenIn = queue;
     takenBy = by;
@@ -79,7 +83,7 @@ final class EffectPlace {
     takenMs = nowMs;
   }
 
-  // ------------------------------------------------------------------------------- as a queue refers to it
+  // --------------------------------------------------------------------------- references stored in queues
 
   byte[] ref() {
     return ref(holder, number);
@@ -94,7 +98,7 @@ final class EffectPlace {
     return new Holder(in.getLong(), in.getLong());
   }
 
-  // ------------------------------------------------------------------------------------------ its records
+  // --------------------------------------------------------------------------------------- stored records
 
   static EffectPlace decodeQuestion(Holder holder, long number, byte[] stored) {
     WorkflowProto.AskedPlace in = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);

@@ -8,11 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the {@link EffectPlace}s that one process has asked for. Most go within milliseconds, before their batch is written, and never get
- * a key or bytes. Those that were written stay in memory too, unless they are many: a million effects that wait are disk.
+ * Stores and caches the {@link EffectPlace}s of one process.
+ *
+ * <p>Most permits are released within milliseconds, before their batch is written, and are never serialized. Written
+ * ones also stay cached, up to a limit, so a million waiting effects use disk rather than memory.
  */
 final class EffectPlaces implements StateWriter.Unsettled {
-  /** How many stay in memory between batches. */
+  /** The maximum number of permits that stay cached between batches. */
   static final int MAX_KEPT = 2_048;
 
   static final long UNKNOWN = -1;
@@ -22,13 +24,13 @@ final class EffectPlaces implements StateWriter.Unsettled {
   private final Holder holder;
   private final Map<Long, EffectPlace> known = new HashMap<>();
 
-  /** Those that the pages may have yet to get. */
+  /** Permits that may have changes not yet flushed to their pages. */
   private final List<EffectPlace> changed = new ArrayList<>();
 
-  /** The pages have none with a higher number. It spares looking for a question that is new, as nearly all are. */
+  /** No stored request has a higher number. This saves the lookup for new requests, which nearly all are. */
   private long highestWritten;
 
-  /** The store has none with a number above {@code highestWritten}, which may be {@link #UNKNOWN}. */
+  /** Creates a table. No stored request has a number above {@code highestWritten}, which may be {@link #UNKNOWN}. */
   EffectPlaces(StateWriter writer, QueueState queues, Holder holder, long highestWritten) {
     this.writer = writer;
     this.queues = queues;
@@ -36,7 +38,7 @@ final class EffectPlaces implements StateWriter.Unsettled {
     this.highestWritten = highestWritten;
   }
 
-  /** Null if there is none with this number. */
+  /** Returns the permit with this number, or null if there is none. */
   @Nullable EffectPlace find(long number) {
     EffectPlace place = known.get(number);
     return place != null || number > highestWritten() ? place : read(number);
@@ -65,7 +67,9 @@ final class EffectPlaces implements StateWriter.Unsettled {
     return place;
   }
 
-  /** Adds one that was {@linkplain #find looked for} in vain, or has a higher number than is known to be the highest. */
+  /**
+   * Adds a new permit. Either {@link #find} returned null for its number, or the number exceeds the known highest one.
+   */
   void add(EffectPlace place) {
     known.put(place.number, place);
     changed(place);
@@ -123,7 +127,10 @@ final class EffectPlaces implements StateWriter.Unsettled {
     writer.put(key, record);
   }
 
-  /** The batch ends, and nobody has one in hand. */
+  /**
+   * Flushes and clears the cache if it is too large. Call only at the end of a batch, when no caller references a
+   * permit.
+   */
   void endOfBatch() {
     if (known.size() > MAX_KEPT) {
       settle(writer);

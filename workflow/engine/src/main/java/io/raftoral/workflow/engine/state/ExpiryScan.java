@@ -45,7 +45,7 @@ public final class ExpiryScan {
 
   /** Examines up to {@code limit} more runs that ended before {@code beforeMs}. Runs that an open run may still need are left out. */
   public Batch next(long beforeMs, int limit) {
-    // Runs that end later get a time from the applied clock on, which lags behind the caller's.
+    // Runs that finish later are stamped with the applied clock or later, and that clock lags behind the caller's.
     long settledMs = Math.min(beforeMs, reader.storedMeta().clockMs());
     List<Command.Ref> expired = new ArrayList<>();
     int examined = 0;

@@ -7,29 +7,30 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says of most workflow ids that the state lacks them, without reading the store. Every start asks that, on every node, and a key that
- * is not there is the dearest to look for: each of the store's tables has to deny it.
+ * A probabilistic filter that rules out most absent workflow IDs without reading the store. Every node does this
+ * lookup for every start, and an absent key is the most expensive to look up, because every table of the store must be
+ * checked.
  *
- * <p>For each slot it keeps 16 bits of a hash of every id, sorted: two bytes of heap an id. It may hold more than the store does, never
- * less, so it changes no answer and need not be the same on all nodes. A slot of which it knows nothing is read from the store once the
- * looks in vain have cost about as much as that does; so opening a state reads nothing.
+ * <p>Each slot has a sorted array of 16-bit hashes, which takes two bytes of heap per ID. False positives are possible
+ * but false negatives are not, so the filter changes no result and may differ between nodes. A slot is loaded from the
+ * store only once its failed lookups have cost about as much as loading it, so nothing is read at startup.
  *
- * <p>{@link #mayHave} is for any thread; all else is confined to whoever has the {@link Applier}.
+ * <p>{@link #mayHave} is thread-safe. The other methods are confined to the thread that holds the {@link Applier}.
  */
 final class IdFilter {
-  /** The store answers for a slot that has more ids: eight million in all, and 16 MiB. */
+  /** A slot with more IDs is not filtered. This caps the filter at eight million IDs and 16 MiB. */
   static final int MAX_IDS_OF_SLOT = 2_048;
 
-  /** Looking for one id that is not there takes as long as walking over so many. */
+  /** One lookup of an absent ID costs about as much as scanning this many IDs. */
   private static final int IDS_FOR_A_MISS = 16;
 
-  /** Null for a slot of which nothing is known. An array is never changed. */
+  /** Null for a slot that is not loaded. The arrays are copy-on-write. */
   private final AtomicReferenceArray<short @Nullable []> hashes = new AtomicReferenceArray<>(KeyLayout.SLOTS);
 
-  /** Of a slot that is known, how many ids were removed since it was read; of another, how many were added since it became unknown. */
+  /** For a loaded slot, the IDs removed since it was loaded. For any other, the IDs added since it was unloaded. */
   private final short[] changes = new short[KeyLayout.SLOTS];
 
-  /** Slots to be read when the present batch is written. */
+  /** The slots to load after the current batch is written. */
   private final BitSet wanted = new BitSet();
 
   /** False if the store certainly lacks the {@linkplain KeyLayout#id key of an id}. */
@@ -39,9 +40,9 @@ final class IdFilter {
   }
 
   /**
-   * The key of an id is about to be written.
+   * Adds the key of an ID. Must be called before the key is written.
    *
-   * @param runs how many the state has, which is about as many as it has ids
+   * @param runs the number of stored runs, which approximates the number of IDs
    */
   void add(byte[] key, long runs) {
     int slot = KeyLayout.slotOf(key);
@@ -69,7 +70,9 @@ final class IdFilter {
     hashes.set(slot, more);
   }
 
-  /** The key of an id is about to be deleted. Its hash may be another's too, so it stays until the slot is read again. */
+  /**
+   * Records that an ID is being deleted. Another ID may share its hash, so the hash stays until the slot is reloaded.
+   */
   void remove(byte[] key) {
     int slot = KeyLayout.slotOf(key);
     short[] known = hashes.get(slot);
@@ -78,7 +81,7 @@ final class IdFilter {
     }
   }
 
-  /** The store has all that was added and removed: reads the slots that are worth it by now. */
+  /** Loads the slots for which that now pays off. The store must contain all additions and removals so far. */
   void written(KeyLayout keys, StateStore store) {
     for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
       read(slot, keys.ids(slot), store);
@@ -109,13 +112,16 @@ final class IdFilter {
     changes[slot] = 0;
   }
 
-  /** The slot has too many ids. It is tried again after as many more, since some may be gone by then. */
+  /**
+   * Unloads a slot that has too many IDs. It is retried after as many additions again, since some IDs may be gone by
+   * then.
+   */
   private void giveUp(int slot) {
     hashes.set(slot, null);
     changes[slot] = -MAX_IDS_OF_SLOT;
   }
 
-  /** The store has no id at all. */
+  /** Marks every slot as loaded and empty. The store must contain no IDs. */
   void empty() {
     short[] none = {};
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
@@ -123,7 +129,7 @@ final class IdFilter {
     }
   }
 
-  /** Knows nothing from now on: the store is about to hold another state. */
+  /** Unloads every slot, before the store's state is replaced. */
   void clear() {
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
       hashes.set(slot, null);
@@ -132,7 +138,7 @@ final class IdFilter {
     wanted.clear();
   }
 
-  /** The upper bits of a product with the golden ratio, which all bits of the factor move. */
+  /** Fibonacci hashing: takes the upper bits of a product with the golden ratio, which depend on all input bits. */
   private static short hash(byte[] key) {
     return (short) (Arrays.hashCode(key) * 0x9E37_79B9 >>> Short.SIZE);
   }

@@ -8,19 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The turns of side effects whose runs sleep. They are the run's and no process's: they take nobody's memory, and a node that dies or
- * gives its workflows away neither wakes these runs nor costs them their turns.
+ * Preserves the queue positions of side effects whose runs are asleep. These parked waiters belong to their run rather
+ * than to a process. They use no memory, and a node failure or slot handoff neither wakes the runs nor loses their
+ * positions.
  *
- * <p>When a run falls asleep, its questions pass to {@link #SLEEPERS}, with their tickets. When one has its turn, the queue counts the
- * place as taken and the run is woken. Whichever process acts for the run then comes to the effect and asks, and that question
- * {@linkplain #claim claims} the place, or the ticket if something else has woken the run. No body runs in a place that is not claimed, so
- * it can be taken back at any time.
+ * <p>When a run goes to sleep, its permit requests move to {@link #SLEEPERS} and keep their tickets. When one is
+ * dispatched, the queue counts the permit as held and wakes the run. The run's owner then replays up to the effect and
+ * requests a permit. That request {@linkplain #claim claims} the permit, or the ticket if something else woke the run.
+ * No effect runs under an unclaimed permit, so it can be revoked at any time.
  */
 final class KeptTurns {
-  /** Stands for the process of these questions. It is never heard, and loses nothing by that. */
+  /** The placeholder process that holds all parked waiters. It sends no heartbeats and never times out. */
   static final Holder SLEEPERS = Holder.NOBODY;
 
-  /** How long a place waits to be claimed: the run's code has to go through its journal, perhaps on a new owner. Part of the state machine. */
+  /**
+   * How long a granted permit waits to be claimed. The run must first replay its journal, possibly on a new owner.
+   * Part of the state machine.
+   */
   static final long CLAIMED_WITHIN_MS = 10_000;
 
   private final StateWriter writer;
@@ -35,11 +39,13 @@ final class KeptTurns {
     this.holders = holders;
   }
 
-  /** A run falls asleep, and keeps the turns of these questions of a process. It has no others. */
+  /**
+   * Parks a process's waiting requests for a run that is going to sleep. The run must have no other parked waiters.
+   */
   void keep(OpenRun run, Held asker, List<EffectPlace> waiting) {
     Held known = holders.find(SLEEPERS);
     Held sleepers = known != null ? known : holders.add(SLEEPERS);
-    // Another run may have asked a question, and left it to this one.
+    // Use this run's reference: another run may have made the request and passed it on.
     Command.Ref ref = new Command.Ref(run.info.run(), run.info.slot());
     List<Long> numbers = new ArrayList<>(waiting.size());
     for (EffectPlace place : waiting) {
@@ -50,11 +56,11 @@ final class KeptTurns {
     run.turns(numbers);
   }
 
-  /** The turn that a question is meant for; null if its run has kept none for such an effect. */
+  /** Returns the parked waiter that matches a permit request, or null if the run has none for that effect. */
   @Nullable EffectPlace find(Command.AskPlace question) {
     Held sleepers = holders.find(SLEEPERS);
     OpenRun run = sleepers == null ? null : writer.open(question.run().slot(), question.run().run());
-    // Nobody waits for the answer to a question of a run that sleeps: it is late.
+    // A request from a sleeping run is stale: nothing is waiting for the response.
     if (sleepers == null || run == null || run.asleep()) {
       return null;
     }
@@ -67,11 +73,11 @@ final class KeptTurns {
     return null;
   }
 
-  /** A process has a turn from now on, under the number of its question. Returns it as such. */
+  /** Transfers a parked waiter to a process under the number of its request, and returns the transferred permit. */
   EffectPlace claim(EffectPlace kept, Held asker, long number) {
     Held sleepers = holders.find(SLEEPERS);
     if (sleepers == null) {
-      throw new IllegalStateException("turn " + kept.number + " is claimed, and none is kept");
+      throw new IllegalStateException("cannot claim parked waiter " + kept.number + ": no waiters are parked");
     }
     forget(kept);
     EffectPlace claimed = kept.as(asker.holder, number, kept.run);
@@ -89,7 +95,7 @@ final class KeptTurns {
     }
   }
 
-  /** It has its place: the run has to claim that. */
+  /** Wakes the run of a parked waiter that was granted a permit, so that the run claims it. */
   void called(EffectPlace kept) {
     OpenRun run = writer.open(kept.run.slot(), kept.run.run());
     if (run != null) {
@@ -97,7 +103,10 @@ final class KeptTurns {
     }
   }
 
-  /** Its run has this turn no more. If that is open and has not given it up, its effect has to ask. */
+  /**
+   * Detaches a parked waiter from its run. An open run that still lists it is woken, so that its effect requests a
+   * permit.
+   */
   void forget(EffectPlace kept) {
     OpenRun run = writer.open(kept.run.slot(), kept.run.run());
     if (run != null && run.turns().contains(kept.number)) {
@@ -106,10 +115,10 @@ final class KeptTurns {
     }
   }
 
-  /** A place that waits to be claimed. */
+  /** A permit that was granted to a parked waiter and has not been claimed yet. */
   record Unclaimed(long number, boolean isOverdue) {}
 
-  /** Some of them, as many as one command may look at. */
+  /** Returns unclaimed permits, up to the number that one command may process. */
   List<Unclaimed> unclaimed() {
     List<Unclaimed> found = new ArrayList<>();
     for (LiveQueue queue : queues.all()) {

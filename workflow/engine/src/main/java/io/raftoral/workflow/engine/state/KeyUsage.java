@@ -58,7 +58,7 @@ public final class KeyUsage {
     }
   }
 
-  /** What needs one key. Open runs include queued runs, and a run includes its pending signals. */
+  /** The users of one encryption key. Open runs include queued runs, and a run includes its pending signals. */
   public record Usage(String key, Holders openRuns, Holders finishedRuns, Holders schedules, Holders otherRecords) {}
 
   /** Reads the next part of the image. */

@@ -7,12 +7,15 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a queue has of one key, in memory. What each number means stands with {@code QueueKey} in {@code workflow.proto}. */
+/**
+ * The in-memory state of one concurrency key of a queue. The stored fields are documented at {@code QueueKey} in
+ * {@code workflow.proto}.
+ */
 final class LiveKey {
-  /** How many first tickets of a line are kept with its key. */
+  /** The maximum number of a per-key queue's first tickets that are stored in the key's own record. */
   static final int MAX_KNOWN = 32;
 
-  /** In place of a number: the queue has nothing of it, or has it under its name. */
+  /** Special values of {@link #number}: the key is not in use, or (next constant) it is stored under its name. */
   static final long NOWHERE = 0;
 
   static final long NAMED = -1;
@@ -21,16 +24,16 @@ final class LiveKey {
   final List<Line> lines = new ArrayList<>(1);
   int running;
 
-  /** Under which {@link LiveKeys} has it. */
+  /** The number under which {@link LiveKeys} stores the key. */
   long number = NOWHERE;
 
-  /** Whether the writer was given it under that. */
+  /** Whether the key's record has been passed to the writer under that number. */
   boolean isWritten;
 
-  /** Whether the present batch has changed it. */
+  /** Whether the current batch has changed the key. */
   boolean isChanged;
 
-  /** Those that wait with one priority. */
+  /** A per-key queue: the key's waiters of one priority, in FIFO order. */
   static final class Line {
     final int priority;
     long waiting;
@@ -44,13 +47,13 @@ final class LiveKey {
       this.firstTicket = firstTicket;
     }
 
-    /** Whether one of its tickets has a record in the line too. */
+    /** Whether a ticket also has an overflow record in this per-key queue's key range. */
     boolean hasRecord(long ticket) {
       return recordsFrom > 0 && ticket >= recordsFrom;
     }
   }
 
-  /** One of which the queue has nothing. */
+  /** Creates a key without permits or waiters. */
   LiveKey(String name) {
     this.name = name;
   }
@@ -95,7 +98,7 @@ final class LiveKey {
     return null;
   }
 
-  /** Whether none runs and none waits. */
+  /** Whether the key has no running runs and no waiters. */
   boolean isOver() {
     return running == 0 && lines.isEmpty();
   }

@@ -3,13 +3,15 @@ package io.raftoral.workflow.engine.state;
 import io.raftoral.proto.v1.WorkflowProto.QueueKey;
 
 /**
- * Keeps what queues have of their keys. Most keys come and go within moments, with the one run or side effect that has them. Under its
- * name each would cost the store a look in vain and two writes at random places, more than all else that it takes to wait. So keys are
- * numbered as they come, stored on {@link RecordPage}s, and found in memory. Only those that come while there are {@value #MAX_NUMBERED}
- * are stored under their names.
+ * Stores and looks up the concurrency keys of all queues.
+ *
+ * <p>Most keys live only briefly, for a single run or side effect. Storing each under its name would cost a failed
+ * lookup and two random writes, which is more than all the rest of queueing. Keys are therefore numbered sequentially,
+ * stored on {@link RecordPage}s and looked up in memory. A new key is stored under its name only while
+ * {@value #MAX_NUMBERED} numbered keys exist.
  */
 final class LiveKeys {
-  /** In all queues together. Part of the state machine. */
+  /** The limit on numbered keys across all queues. Part of the state machine. */
   static final int MAX_NUMBERED = 2_048;
 
   private final StateWriter writer;
@@ -19,7 +21,7 @@ final class LiveKeys {
     this.writer = writer;
   }
 
-  /** The store may hold another state, whose queues are {@linkplain #load loaded} next. */
+  /** Resets the count of numbered keys before the queues are {@linkplain #load reloaded}. */
   void clear() {
     numbered = 0;
   }
@@ -35,7 +37,10 @@ final class LiveKeys {
     numbered += queue.numberedKeys.size();
   }
 
-  /** What a queue has of a key, which may be nothing. Whoever changes it says so. */
+  /**
+   * Returns the state of a key, which is empty if the key is not in use. A caller that modifies it must call
+   * {@link #changed}.
+   */
   LiveKey get(LiveQueue queue, String name) {
     LiveKey key = queue.numberedKeys.get(name);
     if (key == null && queue.namedKeys > 0) {
@@ -46,7 +51,10 @@ final class LiveKeys {
     return key == null ? new LiveKey(name) : key;
   }
 
-  /** Whether a key comes or goes is decided at once: its number must not depend on how the log is cut into batches. */
+  /**
+   * Marks a key as changed. Keys are added and removed immediately, because their numbers must not depend on batch
+   * boundaries.
+   */
   void changed(LiveQueue queue, LiveKey key) {
     if (key.isOver()) {
       remove(queue, key);
@@ -78,7 +86,7 @@ final class LiveKeys {
     }
   }
 
-  /** The queue has nothing of a key any more. */
+  /** Removes a key from a queue and deletes its record. */
   void remove(LiveQueue queue, LiveKey key) {
     if (key.number == LiveKey.NAMED) {
       queue.namedKeys--;
@@ -94,7 +102,7 @@ final class LiveKeys {
     key.number = LiveKey.NOWHERE;
   }
 
-  /** Writes what the batch has changed: a busy key changes with every run, and is written once. */
+  /** Writes the keys that the batch has changed. A busy key changes with every run, but is written only once. */
   void write(LiveQueue queue) {
     for (LiveKey key : queue.changedKeys) {
       key.isChanged = false;

@@ -15,12 +15,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue as the applier has it in memory: numbers and limits, and of those that wait only the first turns and
- * {@linkplain LiveKeys some keys}. What each number means stands with
- * {@code Queue} in {@code workflow.proto}.
+ * The applier's in-memory state of one queue: its counters, limits, first queue positions and
+ * {@linkplain LiveKeys some of its keys}. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
  */
 final class LiveQueue {
-  /** It need not be looked at unless something happens to it. */
+  /** The due time of a queue that needs no attention until something changes it. */
   static final long NEVER = Long.MAX_VALUE;
 
   final String name;
@@ -48,53 +47,59 @@ final class LiveQueue {
   private long allReady;
   long dueMs = NEVER;
 
-  /** Whether the present command has changed it, and it has yet to be looked at. */
+  /** Whether the current command has changed the queue and a dispatch attempt is pending. */
   boolean isTouched;
 
-  /** Whether the present batch has changed it. */
+  /** Whether the current batch has changed the queue. */
   boolean isChanged;
 
-  /** One that is made anew under its name is another one. */
+  /** Never reset: a queue that is recreated under the same name is a new object. */
   boolean isDeleted;
 
-  /** Which side effects wait under tickets. Those of runs go right to their pages, where others look whether a run waits. */
+  /**
+   * The unflushed tickets of side effects. Tickets of runs go directly to their pages, where other code checks whether
+   * a run is queued.
+   */
   final YoungRecords<byte[]> youngTickets;
 
   final YoungRecords<Turn> youngTurns;
 
-  /** Of which key and priority a line is that has a turn. */
+  /** Identifies the per-key queue that holds a queue position. */
   record Turn(String key, int priority) {}
 
-  /** How its places were lent after the last command. */
+  /** The permit lending mode as of the last command. */
   Lending lent = Lending.NOT;
 
-  /** How many first turns of a priority are kept in memory. */
+  /** The maximum number of queue positions that are cached per priority. */
   static final int MAX_KNOWN = 256;
 
-  /** How many side effects have places, by key. Not stored: their places are, which are as few as bodies run. */
+  /**
+   * The number of permits that side effects hold, by key. Not stored: it is rebuilt from the permit records, of which
+   * there is only one per running side effect.
+   */
   private final Map<String, Integer> effectsByKey = new HashMap<>();
 
   private long effects;
 
   /**
-   * The first turns of each priority, in order, with the keys whose they are, as far as they are known. Not stored, as the next field: a queue is
-   * walked once for many of them.
+   * The cached first queue positions of each priority, in order, with their keys. One scan fills the cache for many
+   * dispatches. Not stored.
    */
   private final List<LinkedHashMap<Long, String>> firstTurns =
       Stream.generate(() -> new LinkedHashMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
 
-  /** Its keys that {@linkplain LiveKeys have numbers}, by name. */
+  /** The queue's {@linkplain LiveKeys numbered keys}, by name. */
   final Map<String, LiveKey> numberedKeys = new HashMap<>();
 
-  /** Keys that the present batch has changed; and those of them without a number, by name. */
+  /** The keys that the current batch has changed. The next field indexes the unnumbered ones by name. */
   final List<LiveKey> changedKeys = new ArrayList<>();
 
   final Map<String, LiveKey> changedNamedKeys = new HashMap<>();
 
-  /** Of each priority, the turns before this one are over or known. */
+  /** For each priority, where the next scan starts: all earlier queue positions are removed or cached. */
   private final long[] turnsFrom = new long[QueueEntry.LAST + 1];
 
-  /** A new queue. */
+  /** Creates an empty queue. */
   LiveQueue(String name, QueueKeys keys, QueueLimits limits, long createdMs) {
     this.name = name;
     this.keys = keys;
@@ -165,17 +170,19 @@ final class LiveQueue {
 
   // ------------------------------------------------------------------------------------------- revisions
 
-  /** Stands for what people have set. */
+  /** Returns the token that identifies a queue's configuration, for optimistic concurrency control. */
   static String revision(long createdMs, long changes) {
     return Long.toString(createdMs, Character.MAX_RADIX) + "-" + changes;
   }
 
-  /** Whether the queue, null if there is none, is as somebody has seen it. */
+  /**
+   * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision always matches.
+   */
   static boolean isAs(String seen, @Nullable LiveQueue queue) {
     return seen.isEmpty() || seen.equals(queue == null ? Queues.NO_QUEUE : revision(queue.createdMs, queue.changes));
   }
 
-  /** Somebody has changed it. */
+  /** Advances the revision after a configuration change. */
   void changed() {
     changes++;
   }
@@ -186,7 +193,7 @@ final class LiveQueue {
     return limits;
   }
 
-  /** Whether a program has said just this before. */
+  /** Whether these limits equal the ones that application code last declared. */
   boolean isDeclared(QueueLimits wanted) {
     return wanted.equals(declared);
   }
@@ -195,7 +202,7 @@ final class LiveQueue {
     declared = wanted;
   }
 
-  /** As much of the burst is used up as was before, and comes back at the new rate. */
+  /** Changes the limits. The used part of the burst stays used, and refills at the new rate. */
   void limits(QueueLimits changed, long nowMs) {
     long before = limits.period().toMillis();
     long after = changed.period().toMillis();
@@ -209,7 +216,7 @@ final class LiveQueue {
     return limits.running() > 0 && running >= limits.running();
   }
 
-  /** How its places are lent as it is now. */
+  /** Computes the permit lending mode from the queue's current state. */
   Lending lending() {
     boolean overLimit = limits.running() > 0 && running > limits.running();
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
@@ -218,22 +225,25 @@ final class LiveQueue {
     return waiting == 0 ? Lending.FREELY : allReady == 1 ? Lending.TO_A_PARTY : Lending.BRIEFLY;
   }
 
-  /** Whether one more may begin now, if its key lets it. */
+  /** Whether the queue can grant a permit now, ignoring per-key limits. */
   boolean hasRoom(long nowMs) {
     return !paused && !isFull() && purgedBefore == 0 && nextMs() <= nowMs;
   }
 
-  /** Whether a key has a limit of its own. */
+  /** Whether a per-key concurrency limit applies to this key. */
   boolean isLimited(String key) {
     return !key.isEmpty() && limits.runningPerKey() > 0;
   }
 
-  /** Whether one more of a key may begin, of which so many runs have places beside its side effects. */
+  /**
+   * Whether a key is below its concurrency limit, counting its side effects and the {@code runsOfKey} runs that hold
+   * permits.
+   */
   boolean admits(String key, int runsOfKey) {
     return !isLimited(key) || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
   }
 
-  /** So many more side effects of a key have places. */
+  /** Adjusts the number of permits that the side effects of a key hold. */
   void countEffects(String key, int more) {
     effects += more;
     if (!key.isEmpty()) {
@@ -241,31 +251,33 @@ final class LiveQueue {
     }
   }
 
-  /** Whether any side effect has a place. */
+  /** Whether any side effect holds a permit. */
   boolean hasEffects() {
     return effects > 0;
   }
 
-  /** Whether any run has a place. */
+  /** Whether any run holds a permit. */
   boolean hasRuns() {
     return running > effects;
   }
 
   /**
-   * When the rate lets the next run begin: the generic cell rate algorithm of ATM Forum's Traffic Management 4.0. It keeps one number, the
-   * moment at which the next run would begin if all came at a steady rate; a burst may be ahead of that.
+   * Returns the earliest time at which the rate limit allows the next start.
+   *
+   * <p>This is the generic cell rate algorithm (GCRA) of the ATM Forum's Traffic Management 4.0. Its only state is the
+   * theoretical arrival time: when the next start would happen at a steady rate. A burst may run ahead of that time.
    */
   long nextMs() {
     return limits.rate() == 0 ? 0 : Math.ceilDiv(steady - (limits.burst() - 1) * limits.period().toMillis(), (long) limits.rate());
   }
 
-  /** So many more have begun. */
+  /** Adds starts to the queue's statistics. */
   void count(long more, long nowMs) {
     begun += more;
     recent.add(more, nowMs);
   }
 
-  /** A run begins. */
+  /** Counts a granted permit against the concurrency limit and the rate limit. */
   void begins(long nowMs) {
     count(1, nowMs);
     running++;
@@ -274,19 +286,19 @@ final class LiveQueue {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- numbers
+  // ------------------------------------------------------------------------ tickets and queue positions
 
-  /** The ticket of a run that is taken. */
+  /** Allocates the ticket for a new waiter. */
   long nextTicket() {
     return ++tickets;
   }
 
-  /** The number of a key that comes. */
+  /** Allocates the number for a new key. */
   long nextKeyNumber() {
     return ++keyNumbers;
   }
 
-  /** The ticket after the last one that was given. */
+  /** Returns the ticket after the last one allocated. */
   long endOfTickets() {
     return tickets + 1;
   }
@@ -295,12 +307,12 @@ final class LiveQueue {
     return firstTicket;
   }
 
-  /** None with a smaller ticket waits. */
+  /** Sets the lower bound for the tickets of all waiters. */
   void firstTicket(long ticket) {
     firstTicket = ticket;
   }
 
-  /** A key's line waits for a turn with the number that this returns. */
+  /** Allocates and returns a queue position at the back of a priority's round-robin order. */
   long addTurn(int priority, String key) {
     long turn = ++turns;
     if (firstTurns.get(priority).size() == ready[priority]) {
@@ -311,19 +323,19 @@ final class LiveQueue {
     return turn;
   }
 
-  /** A turn is over, or is none any more. */
+  /** Removes a queue position that was served or withdrawn. */
   void removeTurn(int priority, long turn) {
     firstTurns.get(priority).remove(turn);
     ready[priority]--;
     allReady--;
   }
 
-  /** The first turn of a priority, with the key whose it is; null if it has none, or that is not known. */
+  /** Returns the first queue position of a priority with its key, or null if none is cached. */
   Map.@Nullable Entry<Long, String> firstTurn(int priority) {
     return firstTurns.get(priority).firstEntry();
   }
 
-  /** The next turn after those that are known. Returns whether there is room for more. */
+  /** Caches the queue position that follows the cached ones, if it fits. Returns whether the cache can take more. */
   boolean learn(int priority, long turn, String key) {
     Map<Long, String> known = firstTurns.get(priority);
     if (known.size() < MAX_KNOWN) {
@@ -333,12 +345,12 @@ final class LiveQueue {
     return known.size() < MAX_KNOWN;
   }
 
-  /** Whether any line waits for nothing but a place. */
+  /** Whether any per-key queue has a position, so that it is waiting only for a permit. */
   boolean hasTurns() {
     return allReady > 0;
   }
 
-  /** False if no line waits because its key has as many places as it may. */
+  /** Returns false only if no per-key queue is held back by its key's concurrency limit. */
   boolean hasLinesWithoutTurns() {
     return waiting > allReady;
   }

@@ -11,14 +11,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link RecordPage}s that the applier has used lately. Each that a batch changes is written once, at its end. */
+/**
+ * A write-back cache of the {@link RecordPage}s that the applier has used recently. A changed page is written once, at
+ * the end of the batch.
+ */
 final class OpenPages {
-  /** How many stay in memory between batches. */
+  /** The number of pages that stay cached between batches. */
   static final int MAX_KEPT = 1_024;
 
   private final StateStore store;
 
-  /** The eldest first. */
+  /** In insertion order, oldest first. */
   private final LinkedHashMap<WrittenKeys.Key, Open> open = new LinkedHashMap<>();
 
   private final List<Open> changed = new ArrayList<>();
@@ -43,7 +46,7 @@ final class OpenPages {
     return open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, store.get(key)));
   }
 
-  /** The store has nothing on the page of a record: it need not be asked. */
+  /** Declares that the store has no page for this record, which saves a read. */
   void begins(byte[] recordKey) {
     byte[] key = RecordPage.keyOf(recordKey);
     open.computeIfAbsent(new WrittenKeys.Key(key), _ -> new Open(key, null));
@@ -53,7 +56,7 @@ final class OpenPages {
     return open(recordKey).page.get(recordKey);
   }
 
-  /** Puts a record, or deletes it with null. */
+  /** Puts a record, or deletes it if {@code record} is null. */
   void set(byte[] recordKey, byte @Nullable [] record) {
     Open one = open(recordKey);
     one.page.set(recordKey, record);
@@ -63,7 +66,7 @@ final class OpenPages {
     }
   }
 
-  /** Shows the records of a range as they are now, in the order of their pages. */
+  /** Visits the records of a range in page order, including the batch's changes. */
   void scan(Range range, StateStore.Visitor visitor) {
     byte[] from = RecordPage.keyOf(range.from());
     Deque<RecordPage> newer =
@@ -90,12 +93,12 @@ final class OpenPages {
     }
   }
 
-  /** How many the batch has changed. */
+  /** The number of pages that the batch has changed. */
   int changed() {
     return changed.size();
   }
 
-  /** Adds what has changed to the batch, which is written next. */
+  /** Adds the changed pages to the batch, which the caller must write next, and evicts the oldest pages. */
   void write(StateStore.Batch batch) {
     for (Open each : changed) {
       byte[] bytes = each.page.encode();
@@ -113,7 +116,7 @@ final class OpenPages {
     }
   }
 
-  /** The store has another state. */
+  /** Clears the cache after the store's state was replaced. */
   void forget() {
     open.clear();
   }

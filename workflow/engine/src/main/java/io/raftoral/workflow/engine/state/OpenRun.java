@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the applier knows of a run that has not ended: all of it can be read from the store again. */
+/** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. */
 final class OpenRun {
   private static final long NOWHERE = -2;
   private static final long BASE_BYTES = 512;
@@ -21,17 +21,20 @@ final class OpenRun {
   private static final long HEADER_BYTES = 256;
   private static final long VARIABLE_BYTES = 128;
 
-  /** Lacks a large input once the run is stored. Replaced if it has waited in a queue and begins. */
+  /** Lacks a large input once the run is stored. Replaced when a queued run is dispatched and gets its deadline. */
   RunInfo info;
 
-  /** Whether {@link StateWriter} has it among those that it is to write, and to tell of. */
+  /**
+   * Whether {@link StateWriter} has listed the run to be written. The next flag does the same for reporting its
+   * revision.
+   */
   boolean isUnwritten;
 
   boolean isRevised;
 
   private BranchHead main;
 
-  /** All branches but the main one. Few runs have any: there is no map before the first, here and below. */
+  /** All branches but the main one. Most runs have none, so this and the maps below are allocated lazily. */
   private Map<BranchPath, BranchHead> branches;
 
   private RunStatus status;
@@ -41,40 +44,42 @@ final class OpenRun {
   private long revision;
   private long wakeMs = RunHead.AWAKE;
 
-  /** The same as of when the store's indexes have heard of it last, {@link #NOWHERE} if they have not. */
+  /** The wake time under which the run is currently indexed in the store, or {@link #NOWHERE} if it is not indexed. */
   private long indexedMs = NOWHERE;
 
   private RunHead.Asks asks = RunHead.Asks.NONE;
 
-  /** What a run waits for that sleeps. */
+  /** What the run is waiting for while it sleeps. */
   private List<RunActivity> activities = List.of();
 
   private List<Long> turns = List.of();
 
-  /** Whether the head that the store has, or will have, is not what steps have begun with. */
+  /** Whether something other than a step has changed the head, so that it must be written. */
   private boolean headChanged;
 
-  /** What the head was when steps began that the present batch has after a change; null if there are none. */
+  /** The head just before the steps that follow its last change in this batch, or null if there are no such steps. */
   private @Nullable RunHead beforeSteps;
 
-  /** Whether the store may know children of this run. Looking for them costs more than most runs do altogether. */
+  /**
+   * False if the run certainly has no children. This avoids a scan that costs more than a typical run does in total.
+   */
   private boolean mayHaveChildren;
 
   /** When each variable was assigned first, see {@link #order}. */
   private Map<String, Long> firstAssigned;
 
-  /** Variables assigned since the last {@link #write}, with the place of their last assignment. */
+  /** Variables assigned since the last {@link #write}, with the location of their last assignment. */
   private Map<String, Place> dirtyVariables = Map.of();
 
-  /** Branches changed since then. */
+  /** Branches changed since the last {@link #write}. */
   private Map<BranchPath, BranchHead> dirtyBranches = Map.of();
 
   private long bytes;
 
-  /** A position of a branch. */
+  /** A position in a branch's journal. */
   private record Place(BranchPath branch, long position) {}
 
-  /** A new run. */
+  /** Creates the state of a new run. */
   OpenRun(RunInfo info) {
     this.info = info;
     main = BranchHead.EMPTY;
@@ -84,7 +89,7 @@ final class OpenRun {
     firstAssigned = Map.of();
   }
 
-  /** A run as it is stored. */
+  /** Restores the state of a stored run. */
   OpenRun(RunInfo info, RunHead head, Map<BranchPath, BranchHead> branches, Map<String, Long> firstAssigned) {
     this.info = info;
     this.firstAssigned = firstAssigned.isEmpty() ? Map.of() : new HashMap<>(firstAssigned);
@@ -111,7 +116,7 @@ final class OpenRun {
     return branch.equals(BranchPath.MAIN) ? main : branches.getOrDefault(branch, BranchHead.EMPTY);
   }
 
-  /** Whether the branch is there: the main one always is, others since they were forked. */
+  /** Whether the branch exists. The main branch always does; others exist once they are forked. */
   boolean knows(BranchPath branch) {
     return branch.equals(BranchPath.MAIN) || branches.containsKey(branch);
   }
@@ -131,18 +136,20 @@ final class OpenRun {
     }
   }
 
-  /** How often something was applied to the run. */
+  /** The number of changes that have been applied to the run. */
   long revision() {
     return revision;
   }
 
-  /** Something is applied to the run. */
+  /** Records a change other than a step. */
   void touched() {
     revision++;
     headChanges();
   }
 
-  /** A step is applied to the run: its journal tells what that changes of the head, see {@link Stored#after}. */
+  /**
+   * Records a step. The head is not rewritten: readers derive the change from the journal, see {@link Stored#after}.
+   */
   void stepped() {
     if (headChanged && beforeSteps == null) {
       beforeSteps = head();
@@ -150,7 +157,7 @@ final class OpenRun {
     revision++;
   }
 
-  /** The head changes otherwise than by steps. */
+  /** Marks the head as changed by something other than a step. */
   private void headChanges() {
     headChanged = true;
     beforeSteps = null;
@@ -160,7 +167,7 @@ final class OpenRun {
     return wakeMs != RunHead.AWAKE;
   }
 
-  /** When a run that sleeps is to be woken. */
+  /** The time at which a sleeping run is to be woken. */
   long wakeMs() {
     return wakeMs;
   }
@@ -176,22 +183,22 @@ final class OpenRun {
     activities = List.of();
   }
 
-  /** The numbers of its {@link KeptTurns}. */
+  /** The numbers of the run's {@link KeptTurns} entries. */
   List<Long> turns() {
     return turns;
   }
 
-  /** Has others, by a command that changes its head anyway. */
+  /** Replaces those numbers. Does not mark the head as changed; the calling command must do so. */
   void turns(List<Long> changed) {
     turns = changed;
   }
 
-  /** About how much memory it took when {@link #growth} was asked for last. */
+  /** The estimated memory use as of the last call of {@link #growth}. */
   long bytes() {
     return bytes;
   }
 
-  /** How much more memory it takes by now. */
+  /** Re-estimates the memory use and returns the increase in bytes. */
   long growth() {
     long before = bytes;
     bytes =
@@ -219,7 +226,7 @@ final class OpenRun {
     checkpoints += positions;
   }
 
-  /** A variable was assigned, unless its value was refused. */
+  /** Records a variable assignment, unless its value was rejected. */
   void assigned(Outcome.Assigned outcome, BranchPath branch, long position) {
     if (!(outcome.result() instanceof Result.Value)) {
       return;
@@ -235,14 +242,16 @@ final class OpenRun {
     dirtyVariables.put(outcome.variable(), place);
   }
 
-  /** Branches were forked: the first outcome of each continues what its forker knows. */
+  /** Records forked branches. Each one starts with the forking outcome's author, whom its first outcome continues. */
   void forked(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
     for (int child = 0; child < outcome.children(); child++) {
       branch(branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
     }
   }
 
-  /** Ends the run. Returns its last head, which is written at once: the same batch may ask for it. */
+  /**
+   * Finishes the run and returns its final head. The caller puts it immediately, because the same batch may read it.
+   */
   RunHead end(RunStatus how, long atMs, String by) {
     status = how;
     endedMs = atMs;
@@ -256,7 +265,7 @@ final class OpenRun {
     return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, turns);
   }
 
-  /** Orders places by the positions of the main branch at which, or below which, they are. */
+  /** Returns the sort key of a location: its position in the main branch, or that of the fork it descends from. */
   private static long order(Place place) {
     return place.branch().path().isEmpty() ? place.position() : place.branch().path().getFirst().position();
   }
@@ -269,7 +278,7 @@ final class OpenRun {
     asks = changed;
   }
 
-  /** The index of runs that are awake has it no more, nor has that of those that sleep. */
+  /** Removes the run from the index of awake runs or of sleeping runs, whichever contains it. */
   void leaveIndex(KeyLayout keys, StateStore.Batch batch) {
     if (indexedMs != NOWHERE) {
       batch.delete(indexKey(keys, indexedMs));
@@ -281,14 +290,14 @@ final class OpenRun {
     return ms == RunHead.AWAKE ? keys.open(info.slot(), info.run()) : keys.asleep(info.slot(), ms, info.run());
   }
 
-  /** Writes what has changed since this was called last. */
+  /** Adds the changes since the previous call to the batch. */
   void write(KeyLayout keys, StateStore.Batch batch) {
     if (!ended() && indexedMs != wakeMs) {
       leaveIndex(keys, batch);
       batch.put(indexKey(keys, wakeMs), new byte[0]);
       indexedMs = wakeMs;
     }
-    // Steps at the end of a batch are not in the head: what the store has may not depend on how the log was cut into batches.
+    // Leave trailing steps out of the stored head: the store's contents must not depend on batch boundaries.
     RunHead changed = beforeSteps != null ? beforeSteps : headChanged ? head() : null;
     if (changed != null) {
       batch.put(keys.head(info.slot(), info.run()), Stored.head(changed));

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes that have places of queues or wait for some, and when each was heard. They are few, and change with every place: all are
- * in memory, and each is written once a batch.
+ * Tracks the processes that hold or wait for side effect permits, and their last heartbeats. There are few of them and
+ * they change with every permit, so all stay in memory and each is written once per batch.
  */
 final class PlaceHolders {
   private final StateWriter writer;
@@ -18,7 +18,7 @@ final class PlaceHolders {
   private final Map<Holder, Held> all = new HashMap<>();
   private final List<Held> changed = new ArrayList<>();
 
-  /** What each number means stands with {@code PlaceHolder} in {@code workflow.proto}. */
+  /** The state of one process. The stored fields are documented at {@code PlaceHolder} in {@code workflow.proto}. */
   static final class Held {
     final Holder holder;
     final EffectPlaces places;
@@ -28,7 +28,7 @@ final class PlaceHolders {
     private long keptMs = LiveQueue.NEVER;
     private long doubtedMs = LiveQueue.NEVER;
 
-    /** Whether this node was told its times. */
+    /** Whether the current timestamps have been published to this node in an event. */
     private boolean told;
 
     private boolean isChanged;
@@ -38,7 +38,7 @@ final class PlaceHolders {
       this.places = places;
     }
 
-    /** Whether places have come long enough ago that it may not use, and it has not been heard since. */
+    /** Whether the process has failed to confirm a granted permit with a heartbeat in time. */
     boolean isAbsent(long nowMs) {
       return nowMs - Applied.HolderSeen.UNUSED_MS >= doubtedMs;
     }
@@ -57,7 +57,7 @@ final class PlaceHolders {
     this.queues = queues;
   }
 
-  /** Reads them again. */
+  /** Reloads all holders from the store. */
   void load() {
     all.clear();
     writer.each(
@@ -73,12 +73,12 @@ final class PlaceHolders {
         });
   }
 
-  /** Null if it has no place, and waits for none. */
+  /** Returns the state of a process, or null if it neither holds nor waits for a permit. */
   @Nullable Held find(Holder holder) {
     return all.get(holder);
   }
 
-  /** One that had none, and is about to {@linkplain #asked ask}. */
+  /** Adds a process that is about to make its first {@linkplain #asked request}. */
   Held add(Holder holder) {
     return add(holder, 0);
   }
@@ -90,42 +90,44 @@ final class PlaceHolders {
   }
 
   /**
-   * A process has asked for one more place, and is there.
+   * Counts a new permit request, which also serves as a heartbeat.
    *
-   * @param keptMs how long it may say nothing because of that
+   * @param keptMs the heartbeat timeout of the requested permit's queue
    */
   void asked(Held held, long keptMs) {
     set(held, held.asked + 1, writer.clockMs(), Math.min(keptMs, held.keptMs), LiveQueue.NEVER);
   }
 
-  /** The runs that sleep have {@linkplain KeptTurns one more turn}. Returns its number. */
+  /** Counts a new {@linkplain KeptTurns parked waiter} and returns its number. */
   long numbered(Held sleepers) {
     set(sleepers, sleepers.asked + 1, sleepers.seenMs, sleepers.keptMs, sleepers.doubtedMs);
     return ++sleepers.numbers;
   }
 
-  /** Some of their places still wait to be claimed, and are to be looked at again; or none does. */
+  /** Records a check for unclaimed permits, and schedules another one if some remain. */
   void looked(Held sleepers, boolean unclaimed) {
     set(sleepers, sleepers.asked, sleepers.seenMs, sleepers.keptMs, unclaimed ? writer.clockMs() : LiveQueue.NEVER);
   }
 
-  /** A process that has places is there, and has so many fewer. Returns whether it has any left. */
+  /**
+   * Records a heartbeat that releases {@code fewer} permits. Returns whether the process has permits or requests left.
+   */
   boolean seen(Held held, int fewer) {
     return set(held, held.asked - fewer, writer.clockMs(), held.keptMs, LiveQueue.NEVER);
   }
 
-  /** A process has got a place that it may not use before it is heard again. */
+  /** Records that a process was granted a permit that it must confirm with a heartbeat before use. */
   void doubt(Held held) {
     set(held, held.asked, held.seenMs, held.keptMs, Math.min(held.doubtedMs, writer.clockMs()));
   }
 
-  /** Of a process that has said nothing, so many are left that it keeps for now. */
+  /** Records the number of requests, and the timeout, that remain for an unresponsive process after a revocation. */
   void left(Held held, long asked, long keptMs) {
     held.told = false;
     set(held, asked, held.seenMs, keptMs, held.isAbsent(writer.clockMs()) ? LiveQueue.NEVER : held.doubtedMs);
   }
 
-  /** A process has so many fewer, and has said nothing. */
+  /** Reduces a process's request count without recording a heartbeat. */
   void fewer(Held held, int fewer) {
     held.told = false;
     set(held, held.asked - fewer, held.seenMs, held.keptMs, held.doubtedMs);
@@ -152,7 +154,10 @@ final class PlaceHolders {
     return true;
   }
 
-  /** Writes what the batch has changed. Of a process that has gone and come again, the later one comes last. */
+  /**
+   * Writes the holders that the batch has changed. If a process was removed and added again, its newer state is
+   * written last.
+   */
   void write() {
     for (Held held : changed) {
       held.isChanged = false;

@@ -8,22 +8,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Places of queues that side effects ask for before they run. They belong to the process in which the effect runs, and not to its
- * workflow: where another process goes on with the workflow, the body may still run in the former one, and the place is taken until it
- * has returned. A process says again and again that it is there. One that has said nothing for {@linkplain #silenceMs long enough}, on
- * the group's clock, has lost its places.
+ * The part of the state machine that manages the queue permits of side effects.
  *
- * <p>A dead process still stands in line, and would get one place after the other, each to be kept for a minute. So a place that comes
- * more than {@value #PROMPT_MS} ms after a process was heard may not be used before it is heard again, which one that lives sees to at
- * once. If it is not, nothing has begun in such places: they are free after two seconds, and the process loses its turns.
+ * <p>A permit belongs to the process that runs the effect, not to the workflow. If another process takes over the
+ * workflow, the effect may still be running in the old one, and the permit stays held until it returns. Each process
+ * sends heartbeats, and loses its permits after a {@linkplain #silenceMs timeout} on the group's clock.
  *
- * <p>An effect whose run sleeps belongs to no process: see {@link KeptTurns}.
+ * <p>A dead process still has waiting requests, and would be granted one permit after another, each retained for a
+ * minute. A permit that is granted more than {@value #PROMPT_MS} ms after the process's last heartbeat is therefore
+ * <i>unconfirmed</i>: it may not be used before the next heartbeat, which a live process sends immediately. Without
+ * that heartbeat, no effect can have started, so the permit is released after two seconds and the process's waiting
+ * requests are dropped.
+ *
+ * <p>The waiting effects of a sleeping run belong to no process; see {@link KeptTurns}.
  */
 final class PlaceState {
-  /** A busy process is heard more often, and needs no further command. Part of the state machine. */
+  /**
+   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy process a command. Part
+   * of the state machine.
+   */
   static final long PROMPT_MS = 100;
 
-  /** In place of how many wait behind an effect: its place is not to be passed on. */
+  /** Passed instead of the number of waiters behind an effect, to forbid reuse of its permit by other effects. */
   private static final long NOT_LENT = -1;
 
   private final StateWriter writer;
@@ -41,14 +47,14 @@ final class PlaceState {
   }
 
   /**
-   * After which silence a process loses its places of a queue. An effect begins only if its process was heard in the first third of that:
-   * so the place is kept for the other two, which are what the queue has promised.
+   * Returns how long after its last heartbeat a process loses its permits of this queue. An effect starts only in the
+   * first third of that time, so the remaining two thirds provide the retention time that the queue guarantees.
    */
   private static long silenceMs(LiveQueue queue) {
     return queue.limits().keptFor().toMillis() / 2 * 3;
   }
 
-  /** The store may hold another state. */
+  /** Reloads the in-memory state from the store. */
   void load() {
     holders.load();
   }
@@ -79,7 +85,7 @@ final class PlaceState {
     }
   }
 
-  /** Takes places back for which runs were woken long ago. */
+  /** Revokes the permits that woken runs have not claimed in time. */
   private void loseUnclaimed() {
     List<KeptTurns.Unclaimed> all = kept.unclaimed();
     List<KeptTurns.Unclaimed> overdue = all.stream().filter(KeptTurns.Unclaimed::isOverdue).toList();
@@ -90,7 +96,10 @@ final class PlaceState {
     }
   }
 
-  /** A process has said nothing for long, unless it has since. One command takes a part of what it has, as it holds up all others. */
+  /**
+   * Revokes the expired permits of an unresponsive process, unless a heartbeat has arrived in the meantime. One
+   * command revokes a limited number, since it delays all other commands.
+   */
   private void lose(Holder holder) {
     Held held = holders.find(holder);
     if (held == null) {
@@ -125,12 +134,13 @@ final class PlaceState {
     if (lost.size() == QueueState.MAX_AT_ONCE) {
       holders.fewer(held, lost.size());
     } else {
-      // Until its time is over it goes by what it was told, though a queue may keep places for less by now.
+      // Until its timeout expires, the process relies on the timeout it was given, even if a queue's is shorter by
+      // now.
       holders.left(held, left[0], silent ? left[1] : held.keptMs());
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- places
+  // --------------------------------------------------------------------------------------------- permits
 
   void ask(Command.AskPlace a) {
     Held known = giveBack(holders.find(a.holder()), a.returned());
@@ -165,7 +175,10 @@ final class PlaceState {
     queues.touch(queue);
   }
 
-  /** A run is to sleep until its effects have these places. Returns whether all of them are still to come: then it keeps their turns. */
+  /**
+   * Parks the given permit requests of a run that is about to sleep, so that the run keeps their queue positions.
+   * Returns false, and changes nothing, unless all of them are still waiting.
+   */
   boolean sleeps(OpenRun run, Holder holder, List<Long> numbers) {
     Held held = holders.find(holder);
     List<EffectPlace> waiting = new ArrayList<>();
@@ -176,7 +189,7 @@ final class PlaceState {
       }
       waiting.add(place);
     }
-    // Its code has come to all that it waits for, and has claimed what it needs.
+    // The workflow code has reached all of its waits and claimed what it needs, so earlier parked entries are unused.
     List<Long> unused = run.turns();
     run.turns(List.of());
     unused.forEach(this::giveUp);
@@ -186,7 +199,7 @@ final class PlaceState {
     return true;
   }
 
-  /** A turn that a run has kept is over, or its place is free. */
+  /** Removes a parked waiter, and releases its permit if it has been granted one. */
   void giveUp(long number) {
     Held sleepers = holders.find(KeptTurns.SLEEPERS);
     if (sleepers != null && release(sleepers, number)) {
@@ -194,7 +207,7 @@ final class PlaceState {
     }
   }
 
-  /** It is an effect's turn. */
+  /** Handles the dispatch of a waiting side effect. */
   void given(LiveQueue queue, QueueLines.Next next) {
     queue.waitingEffects--;
     Holder holder = EffectPlace.holder(next.ref());
@@ -202,7 +215,8 @@ final class PlaceState {
     Held held = holders.find(holder);
     EffectPlace place = held == null ? null : held.places.find(number);
     if (held == null || place == null) {
-      throw new IllegalStateException("place " + number + " of " + holder + " waits in queue " + queue.name + " and was not asked for");
+      throw new IllegalStateException(
+          "permit " + number + " of " + holder + " is in queue " + queue.name + " but was never requested");
     }
     if (place.isKept()) {
       kept.called(place);
@@ -214,17 +228,22 @@ final class PlaceState {
     }
   }
 
-  /** An effect has a place that the queue counts already; so many wait behind it in its line. */
+  /**
+   * Grants a permit that the queue has already counted. {@code behind} waiters remain in the effect's per-key queue.
+   */
   private void give(LiveQueue queue, EffectPlace place, long behind) {
     place.given = true;
     place.heardFromMs = writer.clockMs() - PROMPT_MS;
     place.take(queue, place.run, place.effect, writer.clockMs());
-    // Passing it on must not undo what keys and priorities have decided.
+    // Local reuse of the permit must not override the order that keys and priorities impose.
     Lending lending = behind == queue.waiting && place.entry.key().isEmpty() ? queue.lending() : Lending.NOT;
     writer.events.add(new Applied.PlaceGiven(place.holder, place.number, true, lending, place.heardFromMs));
   }
 
-  /** Counts the effects that have had a place since, and shows the last one with it, or with the question if that is not answered yet. */
+  /**
+   * Records that a process has reused a permit locally: counts the additional starts and records the current effect as
+   * its holder. If the request is still waiting, only the run and effect that it names are updated.
+   */
   void passed(Command.PassPlace p) {
     Held held = holders.find(p.holder());
     EffectPlace place = held == null ? null : held.places.find(p.number());
@@ -249,7 +268,7 @@ final class PlaceState {
     giveBack(holders.find(holder), numbers);
   }
 
-  /** Returns the process, null if it has no more places. */
+  /** Releases permits. Returns the holder, or null if it has no permits or requests left. */
   private @Nullable Held giveBack(@Nullable Held held, List<Long> numbers) {
     for (int i = 0; held != null && i < numbers.size(); i++) {
       if (release(held, numbers.get(i)) && !holders.seen(held, 1)) {
@@ -259,7 +278,7 @@ final class PlaceState {
     return held;
   }
 
-  /** An operator wants nobody to wait who does: the effect asks again. */
+  /** Rejects a waiting request because an operator has purged the queue. The effect then requests a permit again. */
   void purged(byte[] ref) {
     Held held = holders.find(EffectPlace.holder(ref));
     long number = QueueKeys.number(ref);
@@ -269,7 +288,7 @@ final class PlaceState {
     }
   }
 
-  /** Whether there was such a place, or somebody waited for it. */
+  /** Releases a permit or cancels a waiting request. Returns whether it existed. */
   private boolean release(Held held, long number) {
     EffectPlace place = held.places.find(number);
     if (place == null) {

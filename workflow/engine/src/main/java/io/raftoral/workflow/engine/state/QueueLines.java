@@ -9,16 +9,19 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Who waits in queues, and whose turn it is. Knows nothing of what waits but a reference that its owner understands.
+ * Tracks the waiters of all queues and decides which one gets the next permit. A waiter is an opaque reference to a
+ * run or side effect.
  *
- * <p>Those that wait stand in <i>lines</i>: one for each key and priority, in the order of the log. What waits for a place are not they
- * but the lines, each with a <i>turn</i>. The lowest priority number goes first, and of one priority the line that has waited for
- * longest; when its first one has begun, it goes to the end. So a key with a million entries takes turns with one that has two. Every
- * {@value #FOR_THE_ELDEST}th place goes to the eldest turn of all priorities: none waits for ever. A key that has as many places as it
- * may has no turns, and costs nothing until one of them is free.
+ * <p>Waiters form <i>per-key queues</i>: one FIFO queue, in log order, for each key and priority. Permits go to the
+ * per-key queues in round-robin order, in which each has a <i>queue position</i>. The lowest priority number is served
+ * first. Within a priority, the per-key queue with the oldest position dispatches its first waiter and moves to the
+ * back. A key with a million entries therefore alternates with a key that has two.
+ *
+ * <p>To prevent starvation, every {@value #FOR_THE_ELDEST}th permit goes to the oldest position of any priority. A key
+ * that is at its concurrency limit has no positions, and costs nothing until one of its permits is released.
  */
 final class QueueLines {
-  /** Each place of which this many have been given goes to whoever waits for longest. */
+  /** One permit in this many goes to the oldest queue position, regardless of priority. */
   static final int FOR_THE_ELDEST = 10;
 
   private final StateWriter writer;
@@ -30,15 +33,15 @@ final class QueueLines {
   }
 
   /**
-   * The first of those whose turn it is.
+   * A waiter that has been granted a permit.
    *
-   * @param ref as it was {@linkplain #add added}
-   * @param behind how many still wait in its line
+   * @param ref the reference with which it was {@linkplain #add added}
+   * @param behind the number of waiters that remain in its per-key queue
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Next(byte[] ref, long ticket, String key, int priority, long behind) {}
 
-  /** Reads what is kept in memory of a queue beside its numbers. */
+  /** Loads a queue's keys and counts the permits that its side effects hold. */
   void load(LiveQueue queue) {
     if (queue.running + queue.waiting > 0) {
       keys.load(queue);
@@ -48,9 +51,9 @@ final class QueueLines {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- to wait
+  // ----------------------------------------------------------------------------------------- enqueueing
 
-  /** Somebody waits from now on. */
+  /** Appends a waiter to its per-key queue. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
     if (QueueKeys.isRun(ref)) {
       putNumbered(queue.keys.ticket(ticket), ref);
@@ -85,7 +88,7 @@ final class QueueLines {
     writer.putNew(key, value);
   }
 
-  /** A side effect that waits is known by another reference from now on. */
+  /** Replaces the reference of a waiting side effect, which keeps its ticket. */
   void refer(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
     if (!queue.youngTickets.replace(ticket, ref)) {
       writer.put(queue.keys.ticket(ticket), ref);
@@ -95,7 +98,7 @@ final class QueueLines {
     }
   }
 
-  /** Somebody does not wait any more, and gets no place. */
+  /** Removes a waiter without granting it a permit. */
   void remove(LiveQueue queue, String keyName, int priority, long ticket) {
     LiveKey key = keys.get(queue, keyName);
     takeTicket(queue, ticket);
@@ -103,7 +106,7 @@ final class QueueLines {
     keys.changed(queue, key);
   }
 
-  /** Removes a ticket, and returns who has waited under it. */
+  /** Removes a ticket and returns the reference of its waiter. */
   private byte[] takeTicket(LiveQueue queue, long ticket) {
     byte[] ref = queue.youngTickets.take(ticket);
     if (ref == null) {
@@ -130,14 +133,14 @@ final class QueueLines {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- to begin
+  // ---------------------------------------------------------------------------------------- dispatching
 
-  /** Gives a side effect a place without a ticket, if its turn would come at once. Returns whether it has one. */
+  /** Grants a side effect a permit without a ticket if it would not have to wait. Returns whether it did. */
   boolean beginsAtOnce(LiveQueue queue, String keyName) {
     if (!queue.hasRoom(writer.clockMs()) || queue.hasTurns()) {
       return false;
     }
-    // Nobody waits with this key if that has room: their line would have a turn.
+    // If the key is below its limit, it has no waiters: their per-key queue would have a position.
     int runs = queue.isLimited(keyName) && queue.hasRuns() ? keys.get(queue, keyName).running : 0;
     if (!queue.admits(keyName, runs)) {
       return false;
@@ -147,7 +150,7 @@ final class QueueLines {
     return true;
   }
 
-  /** The priority whose first turn is next; 0 if there is none. */
+  /** Returns the priority to serve next, or 0 if no waiter is eligible. */
   int nextPriority(LiveQueue queue) {
     boolean forTheEldest = (queue.begun + 1) % FOR_THE_ELDEST == 0;
     int next = 0;
@@ -164,7 +167,7 @@ final class QueueLines {
     return next;
   }
 
-  /** The first turn of a priority, which has some, with the key whose it is. */
+  /** Returns the first queue position of a priority, with its key. The priority must have one. */
   private Map.Entry<Long, String> firstTurn(LiveQueue queue, int priority) {
     if (queue.firstTurn(priority) == null) {
       writer.scan(
@@ -174,10 +177,10 @@ final class QueueLines {
     return Objects.requireNonNull(queue.firstTurn(priority));
   }
 
-  /** The first ticket of a line, in which some wait. */
+  /** Returns the first ticket of a non-empty per-key queue, refilling its cached tickets if necessary. */
   private long firstTicket(LiveQueue queue, LiveKey key, LiveKey.Line line) {
     if (line.known.isEmpty() && line.waiting == queue.endOfTickets() - line.firstTicket) {
-      // It has all tickets since its first, as the one line of a queue without keys has.
+      // It holds every ticket since its first, as is usual in a queue without keys, so no scan is needed.
       for (int i = 0; i < Math.min(line.waiting, LiveKey.MAX_KNOWN); i++) {
         line.known.addLast(line.firstTicket + i);
       }
@@ -192,7 +195,7 @@ final class QueueLines {
     return line.known.getFirst();
   }
 
-  /** The first one of the line whose turn is the first of a priority has its place from now on. */
+  /** Grants a permit to the first waiter of the per-key queue that is next at this priority. */
   Next begin(LiveQueue queue, int priority) {
     LiveKey key = keys.get(queue, firstTurn(queue, priority).getValue());
     LiveKey.Line line = Objects.requireNonNull(key.line(priority));
@@ -213,7 +216,7 @@ final class QueueLines {
     return new Next(ref, ticket, key.name, priority, line.waiting);
   }
 
-  /** A side effect's place is free. */
+  /** Releases a side effect's permit. */
   void freeOfEffect(LiveQueue queue, String keyName) {
     queue.running--;
     queue.countEffects(keyName, -1);
@@ -222,7 +225,7 @@ final class QueueLines {
     }
   }
 
-  /** A run's place is free. */
+  /** Releases a run's permit. */
   void free(LiveQueue queue, String keyName) {
     queue.running--;
     if (!keyName.isEmpty()) {
@@ -232,23 +235,23 @@ final class QueueLines {
     }
   }
 
-  /** Keys may have other numbers of places from now on: those that have some get their turns, or lose them. */
+  /** Updates the queue positions of all keys that hold permits, after the per-key limit has changed. */
   void unblock(LiveQueue queue) {
     for (String name : holders(queue)) {
       follow(queue, keys.get(queue, name));
     }
   }
 
-  /** The keys that have places. */
+  /** Returns the keys that hold permits. */
   Set<String> holders(LiveQueue queue) {
     Set<String> keys = new LinkedHashSet<>();
     writer.each(queue.keys.places(), (key, value) -> keys.add(Stored.parse(WorkflowProto.QueuePlace.parser(), value).getKey()));
     return keys;
   }
 
-  // --------------------------------------------------------------------------------------------- turns
+  // ----------------------------------------------------------------------------------- queue positions
 
-  /** A line goes to the end of those that wait for a place. */
+  /** Allocates a queue position at the back of a priority's round-robin order. */
   private long turn(LiveQueue queue, int priority, String key) {
     long turn = queue.addTurn(priority, key);
     queue.youngTurns.add(writer, turn, new LiveQueue.Turn(key, priority));
@@ -265,7 +268,9 @@ final class QueueLines {
     }
   }
 
-  /** Gives turns to the lines of a key that may have changed, or takes them, as its limit says. */
+  /**
+   * Adds or removes the queue positions of a key, depending on whether it is below its limit, and marks it as changed.
+   */
   private void follow(LiveQueue queue, LiveKey key) {
     for (int i = 0; i < key.lines.size(); i++) {
       LiveKey.Line line = key.lines.get(i);

@@ -16,18 +16,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues as part of the state machine. A run that is started into one is there at once and sleeps; it is woken when it is its turn and
- * there is room. Both follow from the log alone, so every node lets the same runs begin at the same place of it, and a limit holds
- * whoever leads or dies. {@link QueueLines} knows whose turn it is, and {@link PlaceState} side effects that wait as well.
+ * The part of the state machine that manages queues and dispatches their waiters.
  *
- * <p>Nothing here looks at a clock: time passes with commands. Where only time is missing, the queue says so ({@link Applied.QueueDue}),
- * and the leader proposes a command when it has come.
+ * <p>A run that is started through a queue is created immediately, asleep. It is woken when it is next in order and
+ * the queue has capacity. Both conditions depend only on the log, so every node dispatches the same runs at the same
+ * log position, and limits hold across leader changes and crashes. {@link QueueLines} decides the order, and
+ * {@link PlaceState} manages the permits of side effects.
+ *
+ * <p>This class never reads a wall clock; time advances only with commands. A queue that is waiting only for time to
+ * pass emits {@link Applied.QueueDue}, and the leader proposes a command at that time.
  */
 final class QueueState {
-  /** How many queues there may be. Part of the state machine, as all numbers here: they are the same on every node. */
+  /**
+   * The maximum number of queues. Like every constant here, it is part of the state machine and must be equal on all
+   * nodes.
+   */
   static final int MAX_QUEUES = 1_000;
 
-  /** How many runs begin, or are purged, in one command: it holds up all others. What is left follows at once with the next. */
+  /**
+   * The most waiters that one command dispatches or purges, since it delays all other commands. The rest follow
+   * immediately with the next command.
+   */
   static final int MAX_AT_ONCE = 500;
 
   private final StateWriter writer;
@@ -37,13 +46,13 @@ final class QueueState {
   private final PlaceState places;
   private final TreeMap<String, LiveQueue> queues = new TreeMap<>();
 
-  /** Queues that the present command has changed: more may begin now. */
+  /** Queues that the current command has changed, and that may now be able to dispatch. */
   private final Deque<LiveQueue> touched = new ArrayDeque<>();
 
-  /** Queues that the present batch has changed. */
+  /** Queues that the current batch has changed. */
   private final List<LiveQueue> changed = new ArrayList<>();
 
-  /** How many runs may still begin or be purged with the present command. */
+  /** How many more waiters the current command may dispatch or purge. */
   private int left;
 
   QueueState(StateWriter writer, Signals signals) {
@@ -54,7 +63,7 @@ final class QueueState {
     places = new PlaceState(writer, this, lines);
   }
 
-  /** Reads everything again that is kept in memory. */
+  /** Reloads the in-memory state from the store. */
   void load() {
     queues.clear();
     keys.clear();
@@ -63,17 +72,17 @@ final class QueueState {
     queues.values().forEach(lines::load);
   }
 
-  /** What side effects have of queues. */
+  /** Returns the state of side effect permits. */
   PlaceState places() {
     return places;
   }
 
-  /** A queue, null if there is none of this name. */
+  /** Returns a queue, or null if it does not exist. */
   @Nullable LiveQueue find(String name) {
     return queues.get(name);
   }
 
-  /** In the order of their names. */
+  /** Returns all queues, ordered by name. */
   Collection<LiveQueue> all() {
     return queues.values();
   }
@@ -100,7 +109,7 @@ final class QueueState {
     places.write();
   }
 
-  /** More may begin. */
+  /** Marks a queue as changed, and schedules a dispatch attempt for the end of the command. */
   void touch(LiveQueue queue) {
     if (!queue.isTouched) {
       queue.isTouched = true;
@@ -147,7 +156,7 @@ final class QueueState {
     } else {
       boolean keys = present.limits().runningPerKey() != wanted.limits().runningPerKey();
       if (!present.limits().keptFor().equals(wanted.limits().keptFor())) {
-        // A process hears of that when it asks.
+        // Revoke cached permits: a process learns the new retention time only when it requests a permit.
         lend(present, Lending.NOT);
       }
       present.limits(wanted.limits(), writer.clockMs());
@@ -206,7 +215,7 @@ final class QueueState {
     return Applied.Reception.ACCEPTED;
   }
 
-  /** Whether the change was made already: a client repeats what it has heard nothing of. */
+  /** Whether the change is already in effect. A client retries a request if it gets no response. */
   private static boolean isDone(LiveQueue queue, Request.ChangeQueue wanted) {
     return switch (wanted.kind()) {
       case PAUSE -> queue.paused;
@@ -217,7 +226,7 @@ final class QueueState {
     };
   }
 
-  /** Those that have places go on without them. */
+  /** Deletes a queue's permit records. Their holders continue without permits. */
   private void forget(LiveQueue queue) {
     lines.holders(queue).forEach(key -> keys.remove(queue, keys.get(queue, key)));
     List<byte[]> held = new ArrayList<>();
@@ -225,7 +234,7 @@ final class QueueState {
     held.forEach(writer::delete);
   }
 
-  /** Time has passed. */
+  /** Schedules a dispatch attempt for each named queue whose due time has passed. */
   void due(Command.QueueDue d) {
     for (String name : d.names()) {
       LiveQueue queue = queues.get(name);
@@ -235,9 +244,9 @@ final class QueueState {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- to wait
+  // ----------------------------------------------------------------------------------------- enqueueing
 
-  /** Why a queue takes nobody who wants to wait there; null if it does. */
+  /** Returns why the queue rejects an entry, or null if it accepts it. */
   Applied.@Nullable Reception refusal(QueueEntry entry) {
     LiveQueue queue = queues.get(entry.queue());
     return queue == null ? Applied.Reception.QUEUE_GONE : refusalOf(queue, entry);
@@ -254,12 +263,15 @@ final class QueueState {
     return taken ? Applied.Reception.DUPLICATE : null;
   }
 
-  /** What a run is to keep of a queue that takes it. */
+  /** Allocates a ticket and returns the queue data to be stored with the run. */
   RunInfo.Queued ticket(QueueEntry entry, long timeoutMs) {
     return new RunInfo.Queued(entry, queue(entry).nextTicket(), timeoutMs);
   }
 
-  /** The same for one that goes on from a position of {@code source}, after that has lost its place; null if the queue is gone. */
+  /**
+   * Allocates a new ticket for a run that restarts from {@code source} after the permit was released. Returns null if
+   * the source was not queued or its queue no longer exists.
+   */
   RunInfo.@Nullable Queued ticketAgain(RunInfo source, long timeoutMs) {
     RunInfo.Queued before = source.origin().queued();
     return before == null || !queues.containsKey(before.entry().queue())
@@ -275,7 +287,7 @@ final class QueueState {
     return queue;
   }
 
-  /** A run that was just made waits from now on. */
+  /** Enqueues a newly created run and puts it to sleep. */
   void enter(OpenRun run, RunInfo.Queued place) {
     QueueEntry entry = place.entry();
     LiveQueue queue = queue(entry);
@@ -290,14 +302,14 @@ final class QueueState {
     writer.rest(run, RunHead.NEVER, List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
   }
 
-  // -------------------------------------------------------------------------------------------- to begin
+  // ----------------------------------------------------------------------------------------- dispatching
 
-  /** {@value #MAX_AT_ONCE} runs may begin or be purged from now on. */
+  /** Allows another {@value #MAX_AT_ONCE} waiters to be dispatched or purged. Called once per command. */
   void commandEnds() {
     left = MAX_AT_ONCE;
   }
 
-  /** Runs that have ended wait no more, and have no places. */
+  /** Removes finished runs from their queues and releases their permits and abandoned queue positions. */
   void leaveEnded() {
     List<StateWriter.EndOfQueued> ended = writer.takeEndedOfQueues();
     if (!ended.isEmpty()) {
@@ -308,7 +320,7 @@ final class QueueState {
     }
   }
 
-  /** After each command: places are free of runs that it has ended, and are given to others. */
+  /** Releases the permits of the runs that a command has finished, and grants free permits to waiters. */
   void settle() {
     leaveEnded();
     while (!touched.isEmpty()) {
@@ -330,7 +342,7 @@ final class QueueState {
     }
   }
 
-  /** Lets as many begin as may. Returns when more may, though nothing else happens. */
+  /** Purges and dispatches as many waiters as allowed. Returns when more can be dispatched without any other event. */
   private long move(LiveQueue queue) {
     while (queue.purgedBefore > 0) {
       if (left == 0) {
@@ -341,7 +353,7 @@ final class QueueState {
     while (queue.waiting > 0 && !queue.paused && !queue.isFull()) {
       int priority = lines.nextPriority(queue);
       if (priority == 0) {
-        // All keys have as many as they may.
+        // Every key with waiters is at its concurrency limit.
         return LiveQueue.NEVER;
       }
       long nextMs = queue.nextMs();
@@ -388,7 +400,7 @@ final class QueueState {
     long run = in.getLong();
     OpenRun open = writer.open(in.getShort(), run);
     if (open == null) {
-      throw new IllegalStateException("run " + run + " waits in a queue and has ended");
+      throw new IllegalStateException("run " + run + " is still queued but has already finished");
     }
     return open;
   }
@@ -397,7 +409,7 @@ final class QueueState {
     OpenRun run = open(next.ref());
     RunInfo.Queued place = run.info.origin().queued();
     if (place == null) {
-      throw new IllegalStateException(run.info + " waits in queue " + queue.name + " and was not started into it");
+      throw new IllegalStateException(run.info + " is in queue " + queue.name + " but was not started through it");
     }
     forgetDuplicate(queue, place);
     writer.putNew(queue.keys.place(run.info.run()), place(run.info, next.key(), writer.clockMs()));
@@ -419,9 +431,12 @@ final class QueueState {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- to end
+  // ------------------------------------------------------------------------------------------ releasing
 
-  /** A run falls asleep that may have a place. Its wait counts from when the last of its branches began it. */
+  /**
+   * Releases the permit of a run that is suspended for at least the queue's long-sleep threshold. The wait is measured
+   * from when the last of its branches started waiting.
+   */
   void rests(RunInfo run, long wakeMs, List<RunActivity> waits) {
     RunInfo.Queued place = run.origin().queued();
     LiveQueue queue = place == null ? null : queues.get(place.entry().queue());
@@ -437,7 +452,7 @@ final class QueueState {
     }
   }
 
-  /** A run has ended that came through a queue, or waits there. */
+  /** Dequeues a finished run, or releases its permit, or passes the permit to the run that continues it. */
   private void leave(StateWriter.EndOfQueued end) {
     RunInfo run = end.run();
     RunInfo.Queued place = run.origin().queued();
@@ -453,14 +468,14 @@ final class QueueState {
     }
     byte[] held = writer.get(queue.keys.place(run.run()));
     if (held == null) {
-      // It has given it back before a long sleep, or the queue was deleted since, and there is another of its name.
+      // The run released its permit before a long sleep, or the queue has been deleted and recreated.
       return;
     }
     writer.delete(queue.keys.place(run.run()));
     WorkflowProto.QueuePlace before = Stored.parse(WorkflowProto.QueuePlace.parser(), held);
     RunInfo next = end.goesOn() ? writer.info(run.workflowId()) : null;
     if (next != null && next.origin().previous() == run.run() && place.equals(next.origin().queued())) {
-      // It goes on as another run, which has its place.
+      // The run continued as new, and the new run inherits its permit.
       writer.putNew(queue.keys.place(next.run()), place(next, before.getKey(), before.getSinceMs()));
       changed(queue);
       return;

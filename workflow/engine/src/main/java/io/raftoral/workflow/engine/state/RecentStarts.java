@@ -3,12 +3,15 @@ package io.raftoral.workflow.engine.state;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueDescription;
 
-/** How many a queue has let begin in each of the last seconds of the group's clock. Nothing has to happen for them to grow old. */
+/**
+ * Counts a queue's starts in a sliding window of one-second buckets on the group's clock. Buckets expire on access, so
+ * no command is needed to age them.
+ */
 final class RecentStarts {
   private static final long SECOND_MS = 1_000;
   private static final int SECONDS = (int) QueueDescription.RATE_WINDOW.toSeconds();
 
-  /** Those of {@link #second} first, which is not over and does not count yet. */
+  /** Newest bucket first. Index 0 is the current {@link #second}, which is incomplete and excluded from the rate. */
   private final long[] counts = new long[SECONDS + 1];
 
   private long second;
@@ -44,7 +47,10 @@ final class RecentStarts {
     }
   }
 
-  /** The mean of the whole seconds before {@code nowMs}, as far as the queue was there. For a copy: this forgets what is older. */
+  /**
+   * Returns the mean rate over the complete seconds before {@code nowMs} during which the queue existed. This advances
+   * the window, so call it only on a copy of the replicated state.
+   */
   double perSecond(long createdMs, long nowMs) {
     moveTo(nowMs);
     long sum = 0;

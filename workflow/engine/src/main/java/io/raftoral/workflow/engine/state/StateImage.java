@@ -17,12 +17,12 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole of a group's state: in parts, for a node that takes it over or for a backup; and as a digest that nodes
+ * Exports and imports a group's entire state in parts, for snapshots and backups, and computes the digest that nodes
  * compare.
  *
  * <pre>
  * part   := version:1 (key length:4 value length:4 key without the group, value)*
- * cursor := the last key of the part before, without the group
+ * cursor := the last key of the previous part, without the group
  * </pre>
  */
 public final class StateImage {
@@ -30,19 +30,19 @@ public final class StateImage {
 
   private StateImage() {}
 
-  /** A digest, and the applied index that it speaks of. */
+  /** A state digest and the applied index at which it was computed. */
   public record Digest(long index, String sha256) {}
 
   /**
-   * The state of a group as it is now, to be read in parts.
+   * Returns a point-in-time view of a group's state, to be read in parts.
    *
-   * @param applied which prefix of the log it contains
+   * @param applied the log prefix that the state contains
    */
   public static SnapshotView view(KeyLayout keys, StateStore store, SnapshotMetadata applied) {
     return new View(keys, store.view(), applied);
   }
 
-  /** The same view, on any thread: which prefix of the log it contains is read from the state itself. */
+  /** Returns a point-in-time view that reads its log prefix from the state itself, so any thread may call this. */
   public static SnapshotView view(KeyLayout keys, StateStore store) {
     StateStore.View held = store.view();
     byte[] meta = keys.meta();
@@ -63,7 +63,7 @@ public final class StateImage {
     @Override
     public Part read(byte[] cursor, int maxBytes) {
       byte[] group = keys.group().from();
-      // The first key after the cursor is the cursor with a zero behind it.
+      // The smallest key after the cursor is the cursor followed by a zero byte.
       byte[] from =
           cursor.length == 0
               ? group
@@ -98,21 +98,22 @@ public final class StateImage {
   }
 
   /**
-   * What is different in a cluster that is made of another one's backup.
+   * The settings that differ in a new cluster that is bootstrapped from another cluster's backup.
    *
-   * @param clusterId takes the place of the old cluster's, if that has one; null if it stays
+   * @param clusterId replaces the old cluster's ID, if it had one; null keeps the old ID
    */
   public record Founding(ConfState members, @Nullable String clusterId) {
     /**
-     * How far terms and versions of the table of owners jump. Services that check fencing tokens have seen those of the old cluster,
-     * which may have gone on after the backup; a million changes are more than it can have held.
+     * How far terms and owner table versions are advanced. Services that check fencing tokens have seen those of the
+     * old cluster, which may have kept running after the backup. It is assumed to have made fewer than a million
+     * further changes.
      */
     public static final long GAP = 1_000_000;
   }
 
-  /** Gathers the parts of a state that a view gave, beside the present state. */
+  /** Stages the parts of a snapshot or backup without affecting the current state. */
   public static final class Staging implements SnapshotStaging {
-    /** What the parts claim to contain; null if that is found out. */
+    /** The log prefix that the parts claim to contain, or null if it is to be read from them. */
     private final @Nullable SnapshotMetadata expected;
 
     private final byte[] group;
@@ -122,22 +123,22 @@ public final class StateImage {
     private final StateStore.Replacement replacement;
     private @Nullable SnapshotMetadata found;
 
-    /** The cluster that the state is for; null if it is the one that the state is of. */
+    /** The settings of the new cluster, or null if the state is restored into the cluster it came from. */
     private final @Nullable Founding founding;
 
     /**
-     * An empty staging.
+     * Creates an empty staging area for a snapshot.
      *
-     * @param expected which prefix of the log the parts claim to contain
+     * @param expected the log prefix that the parts claim to contain
      */
     public Staging(KeyLayout keys, StateStore store, SnapshotMetadata expected) {
       this(keys, store, expected, null);
     }
 
     /**
-     * An empty staging for a backup.
+     * Creates an empty staging area for a backup.
      *
-     * @param founding of the cluster that is made of it; null if it stays the same one
+     * @param founding the settings of the new cluster, or null to restore the same cluster
      */
     public Staging(KeyLayout keys, StateStore store, @Nullable Founding founding) {
       this(keys, store, null, founding);
@@ -155,9 +156,9 @@ public final class StateImage {
     }
 
     /**
-     * Takes a part.
+     * Adds the next part.
      *
-     * @throws IllegalArgumentException if it is none, is of another version, or does not follow the one before
+     * @throws IllegalArgumentException if the part is malformed, has an unknown version or is out of order
      */
     @Override
     public void add(byte[] data) {
@@ -175,7 +176,7 @@ public final class StateImage {
           System.arraycopy(group, 0, key, 0, group.length);
           part.get(key, group.length, key.length - group.length).get(value);
           if (founding != null && Arrays.equals(key, roster)) {
-            // Names and addresses of the old cluster's nodes: the new one begins with those that it is founded with.
+            // Drop the old cluster's roster: the new cluster starts with its own initial members.
             continue;
           }
           if (founding != null && Arrays.equals(key, owners)) {
@@ -204,16 +205,16 @@ public final class StateImage {
       return length;
     }
 
-    /** Which prefix of the log the parts so far contain; empty if none of them said so. */
+    /** Returns the log prefix that the parts contain, or empty metadata if no part has included it yet. */
     public SnapshotMetadata found() {
       return found == null ? SnapshotMetadata.EMPTY : found;
     }
 
     /**
-     * Puts the new state in the place of the old. Durable when this returns; a crash before that leaves the one or the
-     * other.
+     * Atomically replaces the current state with the staged one. The new state is durable when this returns; an
+     * earlier crash leaves either the old or the new state.
      *
-     * @throws IllegalStateException if it is not the state that was announced; nothing is changed then
+     * @throws IllegalStateException if the staged state does not contain the expected log prefix; nothing is changed
      */
     public void install() {
       if (expected != null && !expected.equals(found)) {

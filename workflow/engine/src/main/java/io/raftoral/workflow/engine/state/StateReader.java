@@ -36,21 +36,23 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of applied state. Any thread. */
+/** Reads the applied state of one group from the state store. Thread-safe. */
 public sealed class StateReader permits StateWriter {
-  /** How much of a journal is read at a time: entries are as large as payloads may be. */
+  /**
+   * The approximate byte limit of one journal read. A count is not enough: each entry can be as large as a payload.
+   */
   private static final int MAX_READ_BYTES = 1 << 20;
 
-  /** A walk has to seek in every table of the store, which takes as long as so many reads of single keys. */
+  /** A range scan must seek in every table of the store, which costs about as much as this many point reads. */
   private static final int READS_FOR_A_WALK = 4;
 
   final KeyLayout keys;
   final StateStore store;
 
-  /** Null if nobody tells this reader what is written. */
+  /** Null if this reader is not notified of writes. */
   private final @Nullable IdFilter ids;
 
-  /** Reads of one group's state. */
+  /** Creates a reader for one group's state. */
   public StateReader(KeyLayout keys, StateStore store) {
     this(keys, store, null);
   }
@@ -77,7 +79,7 @@ public sealed class StateReader permits StateWriter {
     }
   }
 
-  /** The totals of the applied state. */
+  /** Returns the group's metadata and counters as of the last written batch. */
   final Applier.Meta storedMeta() {
     byte[] stored = get(keys.meta());
     return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
@@ -107,61 +109,64 @@ public sealed class StateReader permits StateWriter {
     byte[] value = get(key);
     if (value == null) {
       throw new IllegalStateException(
-          "the state store lacks a key that others refer to: " + HexFormat.of().formatHex(key));
+          "the state store is missing a key that another record refers to: " + HexFormat.of().formatHex(key));
     }
     return value;
   }
 
   // ------------------------------------------------------------------------------------------------ runs
 
-  /** The newest run of an id, null if there is none. */
+  /** Returns the newest run of a workflow ID, or null if there is none. */
   public @Nullable RunInfo info(String workflowId) {
     long run = newest(workflowId);
     RunInfo found = run == RunInfo.Origin.NOBODY ? null : info(KeyLayout.slot(workflowId), run);
-    // One that was removed in between is no id's any more.
+    // A run that was deleted between the two reads is no longer the newest. If it still is, its record must exist.
     return found != null || newest(workflowId) != run || run == RunInfo.Origin.NOBODY
         ? found
         : Stored.info(run, present(keys.info(KeyLayout.slot(workflowId), run)));
   }
 
-  /** One run of an id, null if it has none of this number, or it was removed. */
+  /** Returns a specific run of a workflow ID, or null if the ID has no such run or it was deleted. */
   public @Nullable RunInfo info(String workflowId, long run) {
     RunInfo found = info(KeyLayout.slot(workflowId), run);
     return found != null && found.workflowId().equals(workflowId) ? found : null;
   }
 
-  /** A run by its number, null if it is not there. */
+  /** Returns a run by its number, or null if it does not exist. */
   public @Nullable RunInfo info(int slot, long run) {
     byte[] stored = get(keys.info(slot, run));
     return stored == null ? null : Stored.info(run, stored);
   }
 
-  /** The number of the newest run of an id, {@link RunInfo.Origin#NOBODY} if there is none. */
+  /** Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none. */
   final long newest(String workflowId) {
     byte[] key = keys.id(workflowId);
     byte[] numbers = ids == null || ids.mayHave(key) ? get(key) : null;
     return numbers == null ? RunInfo.Origin.NOBODY : ByteBuffer.wrap(numbers).getLong();
   }
 
-  /** Whether an id stands for a run. */
+  /** Whether a run with this workflow ID exists. */
   public boolean has(String workflowId) {
     return newest(workflowId) != RunInfo.Origin.NOBODY;
   }
 
-  /** Whether a run of this number is open in the slot of an id. One read, where {@link #status} of an id takes three. */
+  /**
+   * Whether the run with this number is open in the ID's slot. Takes one read; going through {@link #status} takes
+   * three.
+   */
   public boolean isOpen(String workflowId, long run) {
     byte[] stored = get(keys.head(KeyLayout.slot(workflowId), run));
     return stored != null && !Stored.head(stored).status().ended();
   }
 
-  /** Whether the id of a run, which was there, means this one. */
+  /** Whether this run is the newest run of its workflow ID. */
   public boolean isNewest(RunInfo info) {
     return newest(info.workflowId()) == info.run();
   }
 
   /**
-   * The first of the runs that have continued one another up to the newest one of an id: the last that was started or restarted.
-   * Before format 3 that was not written down, and the newest one stands for itself.
+   * Returns the first run of the ID's current {@code continueAsNew} chain, which is the last run that was started or
+   * restarted. Formats before 3 do not record it; then the newest run is returned.
    */
   final long first(String workflowId) {
     ByteBuffer numbers = ByteBuffer.wrap(present(keys.id(workflowId)));
@@ -169,23 +174,26 @@ public sealed class StateReader permits StateWriter {
     return numbers.hasRemaining() ? numbers.getLong() : newest;
   }
 
-  /** Whether the newest run of an id is an earlier one still: the same, or what that has continued as. */
+  /** Whether {@code newest} is the run {@code earlier}, or a later run of the same {@code continueAsNew} chain. */
   public boolean continues(RunInfo newest, long earlier) {
     return first(newest.workflowId()) <= earlier && earlier <= newest.run();
   }
 
-  /** Where a run stands. */
+  /** Returns the current head of a run. */
   public RunHead head(RunInfo info) {
     return current(info.slot(), info.run(), Stored.head(present(keys.head(info.slot(), info.run()))));
   }
 
-  /** Where a run stands, null if it was removed. */
+  /** Returns the current head of a run, or null if the run was deleted. */
   public @Nullable RunHead headOrNull(int slot, long run) {
     byte[] stored = get(keys.head(slot, run));
     return stored == null ? null : current(slot, run, Stored.head(stored));
   }
 
-  /** Where a run stands whose head was {@code read}. */
+  /**
+   * Brings the stored head {@code read} up to date with the last journal record, because steps do not rewrite the
+   * head.
+   */
   private RunHead current(int slot, long run, RunHead read) {
     if (read.status().ended() || read.asleep()) {
       return read;
@@ -204,21 +212,25 @@ public sealed class StateReader permits StateWriter {
     if (record[0] == null) {
       return read;
     }
-    // Read again, later than the record: it has whatever changed up to there otherwise than by steps.
+    // Read the head again after the record, so that it includes every change up to that record that was not a step.
     byte[] stored = get(keys.head(slot, run));
     return Stored.after(stored == null ? read : Stored.head(stored), last[0], record[0]);
   }
 
-  /** How a run stands. Costs less than its {@link #head}: steps do not change that. */
+  /**
+   * Returns a run's status. Cheaper than {@link #head}: steps do not change the status, so the journal is not read.
+   */
   public RunStatus status(RunInfo info) {
     return Stored.head(present(keys.head(info.slot(), info.run()))).status();
   }
 
-  /** Number of the run of the same id that came after this one; {@link RunInfo.Origin#NOBODY} if none has. */
+  /**
+   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none.
+   */
   public long successor(RunInfo info) {
     long[] next = {RunInfo.Origin.NOBODY};
     if (newest(info.workflowId()) > info.run()) {
-      // Few runs share a slot, and have begun in between.
+      // A linear scan is enough: few other runs of this slot have started in between.
       runs(
           info.slot(),
           info.run() + 1,
@@ -230,18 +242,18 @@ public sealed class StateReader permits StateWriter {
     return next[0];
   }
 
-  /** Sees runs one after the other. */
+  /** Receives the runs of a scan. */
   @FunctionalInterface
   public interface RunVisitor {
-    /** Returns whether to go on. */
+    /** Returns whether to continue the scan. */
     boolean visit(RunInfo info, RunHead head);
   }
 
   /**
-   * Walks over runs in the order of their keys.
+   * Visits runs in key order.
    *
-   * @param fromSlot where to begin
-   * @param fromRun the first run of that slot to look at
+   * @param fromSlot the first slot to visit
+   * @param fromRun the lowest run number to visit in that slot
    */
   public void runs(int fromSlot, long fromRun, RunVisitor visitor) {
     runsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
@@ -270,12 +282,12 @@ public sealed class StateReader permits StateWriter {
     }
   }
 
-  /** The same, over those alone that have not ended, by their indexes: however many have ended costs nothing. */
+  /** Like {@link #runs}, for open runs only. Uses the open-run indexes, so finished runs add no cost. */
   public void openRuns(int fromSlot, long fromRun, RunVisitor visitor) {
     for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot++) {
       NavigableSet<Long> numbers = new TreeSet<>(awake(slot));
       each(keys.asleep(slot), (key, value) -> numbers.add(KeyLayout.timedRun(key)));
-      // Once more: a run that was woken in between was in neither.
+      // Read the awake index again: a run that woke between the two scans was missed by both.
       numbers.addAll(awake(slot));
       for (long run : numbers.tailSet(slot == fromSlot ? fromRun : 0, true)) {
         RunInfo info = info(slot, run);
@@ -293,7 +305,7 @@ public sealed class StateReader permits StateWriter {
     return runs;
   }
 
-  /** The open runs that are awake, in the order of slots and numbers, with where they stand, and without large inputs. */
+  /** Returns the open runs that are awake and their heads, ordered by slot and number. Large inputs are omitted. */
   public Map<RunInfo, RunHead> awake() {
     Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
@@ -307,7 +319,7 @@ public sealed class StateReader permits StateWriter {
 
   // --------------------------------------------------------------------------------------------- journals
 
-  /** Where a branch stands; empty if it was not forked yet. */
+  /** Returns the head of a branch, or an empty head if the branch has not been forked yet. */
   public BranchHead branch(RunInfo info, BranchPath branch) {
     if (branch.equals(BranchPath.MAIN)) {
       return head(info).main();
@@ -317,8 +329,8 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Entries of a branch from {@code from} on and before {@code to}, at most {@code limit} of them, and none
-   * after about {@value #MAX_READ_BYTES} bytes; at least one, if there is one.
+   * Returns up to {@code limit} entries of a branch, from {@code from} (inclusive) to {@code to} (exclusive). Stops
+   * after about {@value #MAX_READ_BYTES} bytes, but returns at least one entry if any exists.
    */
   public List<JournalEntry> journal(RunInfo info, BranchPath branch, long from, long to, int limit) {
     List<JournalEntry> entries = new ArrayList<>();
@@ -338,7 +350,7 @@ public sealed class StateReader permits StateWriter {
   }
 
   private @Nullable Outcome outcome(RunInfo info, BranchPath branch, long position) {
-    // Mostly a record ends with it, and a walk has to seek in every table of the store.
+    // Try a point read first: the position is usually the last of its record, and a scan must seek in every table.
     byte[] record = get(keys.journal(info.slot(), info.run(), branch, position));
     List<JournalEntry> entries =
         record == null ? journal(info, branch, position, position + 1, 1) : Stored.journal(position, record, position, position + 1, 1);
@@ -368,25 +380,28 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Part of a journal.
+   * One page of a run's journal.
    *
-   * @param next where it goes on, empty if it ends here; not to be changed
+   * @param next the cursor of the next page, or empty on the last page; must not be modified
    */
   public record JournalPage(List<Filled> entries, byte[] next) {
-    /** A filled position of any branch. */
+    /** A journal entry and the branch it belongs to. */
     public record Filled(BranchPath branch, JournalEntry entry) {}
 
-    /** The place after the last entry, also if others of its branch have yet to come; empty if this was the last page. */
+    /**
+     * Returns the cursor just after the last entry, or an empty array on the last page. Unlike {@code next}, it does
+     * not skip entries that are appended to that entry's branch later.
+     */
     public byte[] after() {
       return next.length == 0 ? next : KeyLayout.journalPlace(entries.getLast().branch(), entries.getLast().entry().position() + 1);
     }
   }
 
   /**
-   * Entries of all branches from a place on, branch by branch, at most {@code limit} of them, and none after about
-   * {@value #MAX_READ_BYTES} bytes.
+   * Returns up to {@code limit} entries of all branches, branch by branch. Stops after about {@value #MAX_READ_BYTES}
+   * bytes.
    *
-   * @param place what another page said, or empty for the beginning
+   * @param place the cursor from a previous page, or empty for the first page
    */
   public JournalPage journalPage(RunInfo info, byte[] place, int limit) {
     List<JournalPage.Filled> entries = new ArrayList<>();
@@ -397,7 +412,7 @@ public sealed class StateReader permits StateWriter {
         (key, value) -> {
           BranchPath branch = KeyLayout.journalBranch(key);
           long last = KeyLayout.journalPosition(key);
-          // The place may be in the middle of its record, or after the last one of its branch.
+          // The cursor may point into the middle of a record, or past the last record of its branch.
           long from = entries.isEmpty() && KeyLayout.isPlaceIn(place, branch) ? KeyLayout.journalPosition(place) : 0;
           for (JournalEntry entry : Stored.journal(last, value, from, last + 1, Integer.MAX_VALUE)) {
             if (entries.size() == limit || bytes[0] >= MAX_READ_BYTES) {
@@ -412,9 +427,9 @@ public sealed class StateReader permits StateWriter {
     return new JournalPage(entries, next[0]);
   }
 
-  // -------------------------------------------------------------------------------------- what a run holds
+  // -------------------------------------------------------------------------- variables, signals, requests
 
-  /** The result of a run that has ended: its last outcome. */
+  /** Returns the result of a finished run, which is its last outcome. */
   public Result result(RunInfo info, RunHead head) {
     long last = head.main().next() - 1;
     if (outcome(info, BranchPath.MAIN, last) instanceof Outcome.Ended ended) {
@@ -455,7 +470,10 @@ public sealed class StateReader permits StateWriter {
         : null;
   }
 
-  /** The first signal in a run's inbox that {@code wanted} takes, of the numbers {@code from} to {@code last}; null if there is none. */
+  /**
+   * Returns the first signal in a run's inbox that matches {@code wanted} and has a sequence number from {@code from}
+   * to {@code last} (inclusive), or null if there is none.
+   */
   public @Nullable InboxEntry signal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
     if (last - from < READS_FOR_A_WALK) {
       for (long sequence = from; sequence <= last; sequence++) {
@@ -480,7 +498,7 @@ public sealed class StateReader permits StateWriter {
     return found[0];
   }
 
-  /** The names of what a run has not received yet, in order, at most {@code limit} of them, and few if they are large. */
+  /** Returns the names of up to {@code limit} pending signals, in order. Returns fewer if their payloads are large. */
   public List<String> signalNames(RunInfo info, int limit) {
     List<String> names = new ArrayList<>();
     long[] bytes = {0};
@@ -494,7 +512,7 @@ public sealed class StateReader permits StateWriter {
     return names;
   }
 
-  /** What a run has not received yet, in order. */
+  /** Returns the signals that a run has not received yet, in order. */
   public List<InboxEntry> inbox(RunInfo info) {
     List<InboxEntry> waiting = new ArrayList<>();
     each(
@@ -504,15 +522,15 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * What is known of a request to a run.
+   * The recorded state of a request to a run.
    *
-   * @param known whether it was applied
-   * @param answer of an update, null as long as it has none
-   * @param print of what was asked for, {@link RequestPrint#UNKNOWN} if that is not known
+   * @param known whether the request was applied
+   * @param answer the result of an update, or null while there is none
+   * @param print the request's fingerprint, or {@link RequestPrint#UNKNOWN} if none was recorded
    */
   public record Request(boolean known, @Nullable Result answer, int print) {}
 
-  /** What is known of a request to a run, or to the one that it continues. */
+  /** Looks up a request that was sent to this run or to the run that it continues. */
   public Request request(RunInfo info, String requestId) {
     Stored.Request found = request(info.slot(), info.run(), requestId);
     if (found == null && info.origin().previous() != RunInfo.Origin.NOBODY) {
@@ -525,9 +543,9 @@ public sealed class StateReader permits StateWriter {
     return new Request(found != null, found == null ? null : found.answer(), found == null ? RequestPrint.UNKNOWN : found.print());
   }
 
-  /** What people have done to a run, as far as that is known, the eldest first; the newest {@code limit}. */
+  /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */
   public List<RunAction> actions(RunInfo info, int limit) {
-    // A run remembers as many requests as it gets; what is shown of them has a bound.
+    // A run can store any number of requests, so keep only the newest in memory.
     PriorityQueue<RunAction> newest = new PriorityQueue<>(Comparator.comparing(RunAction::at));
     each(
         keys.requests(info.slot(), info.run()),
@@ -549,13 +567,16 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? null : Stored.request(stored);
   }
 
-  /** What the newest effect of a branch has reported that has reported anything, as JSON; null if none has. */
+  /** Returns the progress last reported by any side effect of a branch, as JSON, or null if none was reported. */
   public byte @Nullable [] progress(RunInfo info, BranchPath branch) {
     byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
     return stored == null ? null : Stored.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
   }
 
-  /** What the effect has reported whose first attempt is at {@code first}, as JSON; null if it has reported nothing. */
+  /**
+   * Returns the progress of the side effect whose first attempt is at position {@code first}, as JSON, or null if it
+   * has reported none.
+   */
   public byte @Nullable [] progress(RunInfo info, BranchPath branch, long first) {
     byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
     if (stored == null) {
@@ -565,7 +586,7 @@ public sealed class StateReader permits StateWriter {
     return record.getFirst() == first ? record.getValue().toByteArray() : null;
   }
 
-  /** Nodes on which the code of a run did something else than was recorded, by name. */
+  /** Returns the divergences reported for a run, ordered by node name. */
   public List<RunDivergence> divergences(RunInfo info) {
     List<RunDivergence> found = new ArrayList<>();
     each(
@@ -576,7 +597,7 @@ public sealed class StateReader permits StateWriter {
 
   // -------------------------------------------------------------------------------------------- the group
 
-  /** What has to be done at a time. */
+  /** Returns a reader for the indexes of time-triggered work. */
   public DueIndex dueIndex() {
     return new DueIndex(this);
   }
@@ -587,47 +608,50 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? Roster.NONE : Roster.decode(Stored.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
   }
 
-  /** Who acts for which workflows. */
+  /** Returns the owner table, which assigns slots to processes. */
   public OwnerTable owners() {
     byte[] stored = get(keys.owners());
     return stored == null ? OwnerTable.NONE : OwnerTable.decode(Stored.parse(WorkflowProto.Owners.parser(), stored));
   }
 
-  /** What nodes have said that they can run, by their ids. */
+  /** Returns the workflow types that each node has announced, ordered by node ID. */
   public List<Command.NodeTypes> nodes() {
     List<Command.NodeTypes> nodes = new ArrayList<>();
     each(keys.nodes(), (key, value) -> nodes.add(Stored.node(Stored.parse(WorkflowProto.Announce.parser(), value))));
     return nodes;
   }
 
-  /** A schedule, null if there is none of this id. */
+  /** Returns a schedule, or null if it does not exist. */
   public @Nullable Schedule schedule(String id) {
     byte[] stored = get(keys.schedule(id));
     return stored == null ? null : Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), stored));
   }
 
-  /** All schedules, by id. */
+  /** Returns all schedules, ordered by ID. */
   public List<Schedule> schedules() {
     List<Schedule> schedules = new ArrayList<>();
     schedules(schedules::add);
     return schedules;
   }
 
-  /** Shows all schedules, by id, without keeping their inputs, which may be large. */
+  /** Visits all schedules in ID order. Their inputs may be large, so they are not collected in memory. */
   public void schedules(Consumer<Schedule> each) {
     each(
         keys.schedules(),
         (key, value) -> each.accept(Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), value))));
   }
 
-  /** All queues at a moment of the group's clock, by name, without those that have places or wait. */
+  /**
+   * Describes all queues as of {@code nowMs} on the group's clock, ordered by name. Permit holders and waiters are
+   * omitted.
+   */
   public List<QueueDescription> queues(long nowMs) {
     List<QueueDescription> queues = new ArrayList<>();
     queues(queue -> queues.add(described(queue, List.of(), List.of(), nowMs)));
     return queues;
   }
 
-  /** How long a queue keeps the place of a side effect that was interrupted; 0 if there is no such queue. */
+  /** Returns how long a queue retains the permit of an interrupted side effect, or 0 if the queue does not exist. */
   public long placesKeptMs(String name) {
     byte[] stored = get(keys.queue(name));
     return stored == null ? 0 : QueueCodec.decode(Stored.parse(WorkflowProto.Queue.parser(), stored).getLimits()).keptFor().toMillis();
@@ -638,7 +662,7 @@ public sealed class StateReader permits StateWriter {
     return get(keys.queue(name)) != null;
   }
 
-  /** A queue with some that have places and some that wait, null if there is none of this name. */
+  /** Describes a queue with its first permit holders and waiters, or returns null if it does not exist. */
   public @Nullable QueueDescription queue(String name, long nowMs) {
     byte[] stored = get(keys.queue(name));
     if (stored == null) {
@@ -677,7 +701,7 @@ public sealed class StateReader permits StateWriter {
         LiveQueue.revision(queue.getCreatedMs(), queue.getChanges()));
   }
 
-  /** The first that wait in a queue, in the order in which they came. */
+  /** Returns the first waiters of a queue, in arrival order. */
   private List<QueueWait> waits(WorkflowProto.Queue queue, int most) {
     List<QueueWait> waits = new ArrayList<>();
     scan(
@@ -719,7 +743,10 @@ public sealed class StateReader permits StateWriter {
             run.workflowId(), run.run(), asked.getEffect(), entry.key(), entry.priority(), Instant.ofEpochMilli(asked.getSinceMs()));
   }
 
-  /** When queues may let runs begin though nothing else happens, by name; not those that never may. */
+  /**
+   * Returns, by queue name, when each queue can next dispatch without any other event. Omits queues that have no such
+   * time.
+   */
   public Map<String, Long> queuesDue() {
     Map<String, Long> due = new LinkedHashMap<>();
     queues(
@@ -731,7 +758,7 @@ public sealed class StateReader permits StateWriter {
     return due;
   }
 
-  /** The processes that have places of queues for side effects, or wait for some. */
+  /** Returns the processes that hold or wait for side effect permits. */
   public List<Applied.HolderSeen> placeHolders() {
     List<Applied.HolderSeen> holders = new ArrayList<>();
     each(
@@ -744,7 +771,7 @@ public sealed class StateReader permits StateWriter {
     return holders;
   }
 
-  /** What a process has asked for, by number; not {@code given} if it still waits. */
+  /** Returns a process's permit requests by number. {@code given} is false for those that are still waiting. */
   public Map<Long, Applied.PlaceGiven> placesAskedBy(Holder holder) {
     Map<Long, Applied.PlaceGiven> asked = new LinkedHashMap<>();
     each(
@@ -756,12 +783,12 @@ public sealed class StateReader permits StateWriter {
     return asked;
   }
 
-  /** Shows all queues, by name. */
+  /** Visits all queues in name order. */
   final void queues(Consumer<WorkflowProto.Queue> each) {
     each(keys.queues(), (key, value) -> each.accept(Stored.parse(WorkflowProto.Queue.parser(), value)));
   }
 
-  /** Whether a run waits in a queue. */
+  /** Whether a run is waiting in a queue. */
   final boolean waits(RunInfo info) {
     RunInfo.Queued place = info.origin().queued();
     byte[] waiting = place == null ? null : get(keys.ofQueue(place.entry().queue()).ticket(place.ticket()));

@@ -22,46 +22,54 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state in the midst of a batch of entries: what the store holds, and on top of it what the batch has done so far. The
- * log is cut into batches differently on every node, so reads have to see both. Runs begin, wake and end here.
+ * The applier's mutable view of the state: the store, overlaid with the changes of the current batch. Every node
+ * splits the log into batches differently, so reads must see both. This class also starts, wakes and finishes runs.
  *
- * <p>What changes with every step of a run is gathered in its {@link OpenRun} and written once, at the end of the batch.
- * Everything else that the applier reads again is written by {@link #put} and {@link #delete}, which reads see at once; and
- * what only others read, such as journals and indexes, goes right into the {@link #batch}.
+ * <p>Fields that change with every step of a run accumulate in its {@link OpenRun} and are written once per batch.
+ * Everything else that the applier reads back goes through {@link #put} and {@link #delete}, which reads see
+ * immediately. Data that only other threads read, such as journals and indexes, goes directly into the {@link #batch}.
  *
- * <p>The open runs that were used lately stay in memory, out of as many as the store holds: a million runs that sleep take
- * none, and opening a state does not look at them. Confined, with all that writes through it, to whoever has the {@link Applier}.
+ * <p>Only recently used open runs are cached. A million sleeping runs therefore take no memory, and are not read at
+ * startup. This class and all that write through it are confined to the thread that holds the {@link Applier}.
  */
 final class StateWriter extends StateReader {
-  /** About how much open runs may take in memory between batches, in bytes. */
+  /** The approximate memory limit for cached open runs between batches. */
   private static final long MAX_BYTES = 32 << 20;
 
-  /** So many changed keys, runs and pages are much for one batch. */
+  /** A batch is full when it has changed this many keys, runs and pages. */
   private static final int MUCH = 1_024;
 
-  /** The same in bytes of values. A small command may write large ones: a schedule's run has the schedule's input. */
+  /**
+   * A batch is also full at this many value bytes. A small command can write large values: a scheduled run copies its
+   * schedule's input.
+   */
   private static final long MUCH_BYTES = 1 << 20;
 
   final StateStore.Batch batch;
 
   private final IdFilter ids;
 
-  /** What the batch has put and deleted. Written at its end, once for each key: some change with each of many commands. */
+  /**
+   * The batch's puts and deletes. Each key is written once, at the end, because some keys change with every command.
+   */
   private final WrittenKeys written = new WrittenKeys();
 
-  /** The same for records that share keys of the store. */
+  /** The batch's changes to records that are stored on shared pages. */
   private final OpenPages pages;
 
-  /** Records that the pages have yet to get. */
+  /** Buffers with records that have not been put on their pages yet. */
   private final List<Unsettled> young = new ArrayList<>();
 
-  /** Ranges that the batch has deleted: their ends by their beginnings. They do not overlap, and stay empty. */
+  /**
+   * The ranges that the batch has deleted, from start key to end key. They do not overlap and are not written to
+   * again.
+   */
   private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
 
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
 
-  /** Open runs by number, least recently used first. Those that the batch has changed are among them until it is written. */
+  /** Open runs by number, least recently used first. A changed run is not evicted before the batch is written. */
   private final Map<Long, OpenRun> cached = new LinkedHashMap<>(16, 0.75f, true);
 
   private long cachedBytes;
@@ -69,35 +77,34 @@ final class StateWriter extends StateReader {
   /** Runs that the batch has changed, by number. */
   private final Map<Long, OpenRun> changed = new LinkedHashMap<>();
 
-  /** Those of them that were changed since somebody has {@linkplain #takeRevised asked}. */
+  /** The runs that have changed since the last call of {@link #takeRevised}. */
   private List<OpenRun> revised = new ArrayList<>();
 
-  /** Runs that the present command has ended, and that schedules have started. */
+  /** Scheduled runs that the current command has finished. */
   private List<RunInfo> endedOfSchedules = new ArrayList<>();
 
-  /** Runs that the present command has ended, and that were started into queues. */
+  /** Runs started through a queue that the current command has finished. */
   private List<EndOfQueued> endedOfQueues = new ArrayList<>();
 
-  /** The {@link KeptTurns} of runs that the present command has ended or cancelled. */
+  /** The numbers of the {@link KeptTurns} entries of runs that the current command has finished or cancelled. */
   final Deque<Long> turnsGivenUp = new ArrayDeque<>();
 
   /**
-   * A run has ended that was started into a queue.
+   * A finished run that was started through a queue.
    *
-   * @param waited whether it still waited there
-   * @param goesOn whether another one continues it
+   * @param waited whether it was still waiting in the queue
+   * @param goesOn whether it continued as a new run
    */
   record EndOfQueued(RunInfo run, boolean waited, boolean goesOn) {}
 
-  /** What follows from the batch so far, in the order of the log. */
+  /** The events that the batch has produced so far, in log order. */
   List<Applied> events = new ArrayList<>();
 
-  /** Of the entry that is applied at present. */
+  /** The Raft term of the entry being applied. */
   long entryTerm;
 
   Meta meta = Meta.EMPTY;
 
-  /** Who acts for which workflows. */
   OwnerTable owners = OwnerTable.NONE;
 
   StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
@@ -107,7 +114,7 @@ final class StateWriter extends StateReader {
     pages = new OpenPages(store);
   }
 
-  /** Reads everything again that is kept in memory. */
+  /** Reloads the in-memory state from the store and clears the caches. */
   void load() {
     byte[] stored = store.get(keys.meta());
     meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
@@ -138,7 +145,9 @@ final class StateWriter extends StateReader {
     return range != null && Arrays.compareUnsigned(key, range.getValue()) < 0;
   }
 
-  /** What the batch has put comes last. The visitor may not write. */
+  /**
+   * Visits the stored keys first and then the batch's puts, so keys may be out of order. The visitor must not write.
+   */
   @Override
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
@@ -167,8 +176,8 @@ final class StateWriter extends StateReader {
   }
 
   /**
-   * The same for a key that is not there. If it goes with the same batch, nothing is written, unless the batch has deleted it before: a
-   * queue that is made anew has the keys of the one before.
+   * Puts a key that does not exist. If the same batch deletes it again, nothing is written. The exception is a key
+   * that the batch had already deleted, which happens because a recreated queue reuses its predecessor's keys.
    */
   void putNew(byte[] key, byte[] value) {
     if (KeyLayout.isPaged(key) || written.put(key, new Written(value, true)) != null) {
@@ -176,18 +185,21 @@ final class StateWriter extends StateReader {
     }
   }
 
-  /** Nothing was put on the {@link RecordPage} of this key yet, or all of it was deleted. That spares looking for it. */
+  /**
+   * Declares that the {@link RecordPage} of this key is new or was deleted entirely, which saves reading it from the
+   * store.
+   */
   void beginsPage(byte[] key) {
     pages.begins(key);
   }
 
-  /** Records that stay objects for as long as they can. */
+  /** A buffer that keeps records as objects and defers their serialization. */
   interface Unsettled {
-    /** Puts them on their pages. */
+    /** Serializes the buffered records onto their pages. */
     void settle(StateWriter writer);
   }
 
-  /** Has these records settled once, before pages are walked over or written. */
+  /** Registers a buffer to be flushed once, before pages are next scanned or written. */
   void pagesLack(Unsettled records) {
     young.add(records);
   }
@@ -197,7 +209,10 @@ final class StateWriter extends StateReader {
     young.clear();
   }
 
-  /** What was just put is likely to be read again soon, by a later batch. Not for keys of runs, which go by ranges, or of pages. */
+  /**
+   * Caches the value just put, because a later batch is likely to read it. Must not be used for paged keys, or for a
+   * run's keys, which are deleted by range.
+   */
   void keep(byte[] key) {
     written.keep(key);
   }
@@ -235,7 +250,7 @@ final class StateWriter extends StateReader {
     batch.deleteRange(range.from(), range.to());
   }
 
-  /** Whether the batch is to end, lest it take much memory, or long to write. */
+  /** Whether the batch should be written now, to bound its memory use and write latency. */
   boolean hasMuch() {
     return written.size() + changed.size() + pages.changed() >= MUCH || written.bytes() >= MUCH_BYTES || cachedBytes > MAX_BYTES;
   }
@@ -279,16 +294,16 @@ final class StateWriter extends StateReader {
     return meta.clockMs();
   }
 
-  /** A deadline so many milliseconds from now. */
+  /** Returns the deadline {@code delayMs + timeoutMs} from now on the group's clock, or no deadline on overflow. */
   long deadlineMs(long timeoutMs, long delayMs) {
     long beginsMs = clockMs() + delayMs;
     return timeoutMs > RunInfo.Origin.NO_DEADLINE - beginsMs ? RunInfo.Origin.NO_DEADLINE : beginsMs + timeoutMs;
   }
 
   /**
-   * The group's format from now on; runs that begin have it.
+   * Raises the group's format. Runs that start from now on use the new format.
    *
-   * @param id the cluster's, unless it has one
+   * @param id the cluster ID to adopt if the cluster has none yet
    */
   void raise(int higher, String id) {
     if (meta.format() == Format.FIRST) {
@@ -301,7 +316,7 @@ final class StateWriter extends StateReader {
               any[0] = true;
               return false;
             });
-        // A range that was deleted costs every later read of the store something, until its files are merged.
+        // Skip empty ranges: a range tombstone slows every later read until compaction removes it.
         if (any[0]) {
           deleteRange(timers, true);
         }
@@ -311,8 +326,10 @@ final class StateWriter extends StateReader {
   }
 
   /**
-   * When the timer is over that an outcome sets. Release 0.1.0 has an index of pending timers, which is not read, and where
-   * those of runs stay that were ended while they waited: it is kept in the first format alone.
+   * Updates the timer index for an outcome, and returns the deadline of the timer that it sets, if any.
+   *
+   * <p>The index is maintained only in the first format, to match release 0.1.0. It is never read, and it retains the
+   * timers of runs that were terminated while waiting.
    */
   long timer(RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
     boolean indexed = meta.format() == Format.FIRST;
@@ -342,7 +359,7 @@ final class StateWriter extends StateReader {
     return info.hasInput() ? info : Stored.info(info.run(), present(keys.info(info.slot(), info.run())));
   }
 
-  /** A run that has not ended, null if it has or never was. */
+  /** Returns an open run, loading it into the cache, or null if it has finished or does not exist. */
   @Nullable OpenRun open(int slot, long run) {
     OpenRun known = cached.get(run);
     if (known != null) {
@@ -352,10 +369,11 @@ final class StateWriter extends StateReader {
     if (head == null || head.status().ended()) {
       return null;
     }
-    // A batch of small commands may open thousands of runs.
+    // Omit large inputs: a batch of small commands may load thousands of runs.
     RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
     if (head.checkpoints() == 0) {
-      // Nothing has come of it yet. Looking for what is not there costs more than all the rest, and many wait in queues.
+      // The run has no variables or branches yet. Scanning for absent keys would cost more than the rest of this
+      // method, and this case is common because many runs wait in queues.
       return cache(new OpenRun(info, head, Map.of(), Map.of()));
     }
     Map<String, Long> firstAssigned = new HashMap<>();
@@ -382,14 +400,14 @@ final class StateWriter extends StateReader {
     cachedBytes -= run.bytes();
   }
 
-  /** Begins a run; the id means this one from now on. */
+  /** Starts a run, which becomes the newest run of its workflow ID. */
   OpenRun begin(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
     OpenRun run = create(workflowId, type, version, input, origin);
     events.add(new Applied.Started(run.info, true, entryTerm));
     return run;
   }
 
-  /** Makes a run, without an event for it yet. */
+  /** Creates a run without emitting its start event. */
   OpenRun create(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
     int slot = KeyLayout.slot(workflowId);
     RunInfo info =
@@ -413,7 +431,10 @@ final class StateWriter extends StateReader {
     return run;
   }
 
-  /** What an id stands for from now on: its newest run, and the first of those that have continued one another up to that. */
+  /**
+   * Encodes the record of a workflow ID: its newest run and, from format 3, the first run of that
+   * {@code continueAsNew} chain.
+   */
   private byte[] numbers(RunInfo newest) {
     if (meta.format() < Format.THIRD) {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
@@ -435,7 +456,7 @@ final class StateWriter extends StateReader {
     }
   }
 
-  /** The runs that were changed since this was asked last. */
+  /** Returns the runs that have changed since the previous call. */
   List<OpenRun> takeRevised() {
     List<OpenRun> taken = revised;
     revised = new ArrayList<>();
@@ -443,13 +464,13 @@ final class StateWriter extends StateReader {
     return taken;
   }
 
-  /** Something is applied to the run: what was thought of it before no longer holds. */
+  /** Records a change to the run. The new revision invalidates decisions that were based on the old one. */
   void change(OpenRun run) {
     run.touched();
     changed(run);
   }
 
-  /** The same, and the run has to look at it: that wakes it. */
+  /** Records a change that the run must react to, and wakes it unless it is waiting in a queue. */
   void touch(OpenRun run) {
     change(run);
     if (run.asleep() && !waits(run)) {
@@ -463,12 +484,12 @@ final class StateWriter extends StateReader {
     events.add(new Applied.Woken(run.info, run.head()));
   }
 
-  /** Whether a run waits in a queue: it sleeps, and nothing but its turn wakes it. */
+  /** Whether a run is waiting in a queue. It is then asleep, and only being dispatched wakes it. */
   boolean waits(OpenRun run) {
     return run.asleep() && waits(run.info);
   }
 
-  /** It has its turn. */
+  /** Wakes a queued run that has been granted its permit, and sets its deadline. */
   void begins(OpenRun run, long deadlineMs) {
     if (deadlineMs != run.info.origin().deadlineMs()) {
       run.info = run.info.withDeadlineMs(deadlineMs);
@@ -478,13 +499,13 @@ final class StateWriter extends StateReader {
     wake(run);
   }
 
-  /** A step is applied to the run, which is awake. */
+  /** Records that a step was applied to a run, which must be awake. */
   void step(OpenRun run) {
     run.stepped();
     changed(run);
   }
 
-  /** The run sleeps from now on. */
+  /** Puts a run to sleep until {@code wakeMs}. */
   void rest(OpenRun run, long wakeMs, List<RunActivity> activities) {
     RunInfo info = run.info;
     if (!run.asleep()) {
@@ -495,16 +516,16 @@ final class StateWriter extends StateReader {
     events.add(new Applied.Rested(info, wakeMs));
   }
 
-  /** The run, which was changed, does not come back to the effects whose turns it has kept. */
+  /** Abandons the queue positions of the run's parked side effects. The run must already be marked as changed. */
   void giveUpTurns(OpenRun run) {
     turnsGivenUp.addAll(run.turns());
     run.turns(List.of());
   }
 
   /**
-   * The run, which was changed, is over. One that sleeps need not hear of it.
+   * Finishes a run, which must already be marked as changed. A sleeping run gets no wake event.
    *
-   * @param release of the service whose code has ended it, empty if none has
+   * @param release the release of the service whose code finished the run, or empty if workflow code did not finish it
    */
   void end(OpenRun run, RunStatus status, Result result, String release) {
     RunInfo info = run.info;
@@ -537,7 +558,7 @@ final class StateWriter extends StateReader {
     }
   }
 
-  /** The runs of schedules that have ended since this was asked last. */
+  /** Returns the scheduled runs that have finished since the previous call. */
   List<RunInfo> takeEndedOfSchedules() {
     List<RunInfo> taken = endedOfSchedules;
     if (!taken.isEmpty()) {
@@ -546,7 +567,7 @@ final class StateWriter extends StateReader {
     return taken;
   }
 
-  /** The runs that were started into queues, and have ended since this was asked last. */
+  /** Returns the runs started through a queue that have finished since the previous call. */
   List<EndOfQueued> takeEndedOfQueues() {
     List<EndOfQueued> taken = endedOfQueues;
     if (!taken.isEmpty()) {
@@ -556,10 +577,10 @@ final class StateWriter extends StateReader {
   }
 
   /**
-   * Removes runs that are over for long enough. What was removed before, or is not over for so long, is left out; so is
-   * a child whose parent is open, which may still ask for its result.
+   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted or finished too
+   * recently, and children whose parent is open and may still read their result.
    *
-   * @return the numbers of those that were removed
+   * @return the numbers of the deleted runs
    */
   List<Long> forget(Command.Forget f) {
     List<Long> removed = new ArrayList<>();
@@ -578,7 +599,7 @@ final class StateWriter extends StateReader {
         ids.remove(id);
       }
       removed.add(ref.run());
-      // Its variables and branches, if it was changed by this very batch.
+      // If this batch changed the run, it may have pending writes that a scan does not see.
       boolean unwritten = changed.remove(ref.run()) != null;
       batch.delete(keys.ended(ref.slot(), head.endedMs(), ref.run()));
       deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
@@ -587,7 +608,10 @@ final class StateWriter extends StateReader {
     return removed;
   }
 
-  /** Whether the newest run of the id has the children of this one, by whose number they find it. If it is over, it may be restarted. */
+  /**
+   * Whether the newest run of the same ID has inherited this run's children, which find it through this run's number.
+   * This holds even if the newest run has finished, because it may be restarted.
+   */
   boolean hasFamily(RunInfo info) {
     RunInfo newest = info(info.workflowId());
     return newest != null && newest.origin().family() == info.run();
@@ -598,7 +622,7 @@ final class StateWriter extends StateReader {
     return parent(info.origin()) != null;
   }
 
-  /** The open run to which a child belongs: the one that has started it, or has taken it over; null if none is. */
+  /** Returns the open run that started or inherited a child, or null if there is none. */
   private @Nullable OpenRun parent(RunInfo.Origin child) {
     if (child.parent() == RunInfo.Origin.NOBODY) {
       return null;

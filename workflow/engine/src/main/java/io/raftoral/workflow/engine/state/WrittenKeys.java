@@ -12,31 +12,33 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a batch has put and deleted, by key. Nearly all of it is looked up, and little walked over: it is put in order when somebody
- * does that for the first time, and stays so until the batch ends. A few values are kept beyond that, which saves reading them back.
+ * Buffers the puts and deletes of one batch by key.
+ *
+ * <p>Point lookups are far more common than scans, so the sorted index is built on the first scan and maintained until
+ * the batch ends. Selected values stay cached after the batch, which saves reading them back.
  */
 final class WrittenKeys {
-  /** How many values are kept for later batches. */
+  /** The maximum number of values that are cached for later batches. */
   static final int MAX_KEPT = 4_096;
 
   private final Map<Key, Written> written = new LinkedHashMap<>();
 
-  /** Some of what the store has or gets with this batch, the eldest first. */
+  /** Cached values that are in the store or will be with this batch, oldest first. */
   private final LinkedHashMap<Key, Written> kept = new LinkedHashMap<>();
 
   private @Nullable NavigableMap<byte[], Written> inOrder;
   private long bytes;
 
   /**
-   * The last that the batch has done to a key.
+   * The batch's last write to a key.
    *
-   * @param value null if it has deleted it
-   * @param isNew whether the store has nothing there
+   * @param value null for a delete
+   * @param isNew whether the key is absent from the store
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Written(byte @Nullable [] value, boolean isNew) {}
 
-  /** Bytes that are compared by what they are. */
+  /** A byte array with value equality, for use as a map key. */
   static final class Key {
     private final byte[] bytes;
     private final int hash;
@@ -61,14 +63,14 @@ final class WrittenKeys {
     return written.get(new Key(key));
   }
 
-  /** The same, or else what an earlier batch has put and kept. */
+  /** Returns the batch's last write to a key, or else a value cached by an earlier batch. */
   @Nullable Written getOrKept(byte[] key) {
     Key wanted = new Key(key);
     Written last = written.get(wanted);
     return last != null ? last : kept.get(wanted);
   }
 
-  /** Keeps what this batch has put for a key until something else is, or there are too many. */
+  /** Caches the value that this batch has put, until the key is written again or the value is evicted. */
   void keep(byte[] key) {
     Key wanted = new Key(key);
     kept.put(wanted, Objects.requireNonNull(written.get(wanted)));
@@ -77,7 +79,7 @@ final class WrittenKeys {
     }
   }
 
-  /** Returns what was there. */
+  /** Records a write and returns the batch's previous write to the key, if any. */
   @Nullable Written put(byte[] key, Written last) {
     if (inOrder != null) {
       inOrder.put(key, last);
@@ -101,7 +103,7 @@ final class WrittenKeys {
     new ArrayList<>(in(range).keySet()).forEach(this::remove);
   }
 
-  /** What belongs to a range, in the order of keys. */
+  /** Returns the writes within a range, in key order. */
   NavigableMap<byte[], Written> in(Range range) {
     if (inOrder == null) {
       inOrder = new TreeMap<>(Arrays::compareUnsigned);
@@ -115,24 +117,24 @@ final class WrittenKeys {
     return written.size();
   }
 
-  /** How long all values were that it has put. */
+  /** The total size of all values that the batch has put, including overwritten ones. */
   long bytes() {
     return bytes;
   }
 
-  /** Visits all, in any order. */
+  /** Visits all writes, in no particular order. */
   void each(BiConsumer<byte[], Written> visitor) {
     written.forEach((key, last) -> visitor.accept(key.bytes, last));
   }
 
-  /** The batch is written. */
+  /** Discards the buffered writes once the batch is written. Cached values remain. */
   void clear() {
     written.clear();
     bytes = 0;
     inOrder = null;
   }
 
-  /** The store has another state. */
+  /** Clears the cached values after the store's state was replaced. */
   void forget() {
     kept.clear();
   }

@@ -7,16 +7,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records on {@link RecordPage}s that are numbered as they come, and most of which go before their batch is written. A new one stays an
- * object until then, or until somebody walks over pages; one that goes sooner never gets a key or bytes.
+ * Buffers sequentially numbered records for {@link RecordPage}s, most of which are removed before their batch is
+ * written. A record stays an object until the batch is written or pages are scanned. If it is removed earlier, it is
+ * never serialized.
  *
- * @param <V> what they say; never changed
+ * @param <V> the immutable record type
  */
 final class YoungRecords<V> implements StateWriter.Unsettled {
   private final BiFunction<Long, V, byte[]> key;
   private final Function<V, byte[]> encode;
 
-  /** Those that are on no page, from number {@link #first} on. */
+  /** The buffered records, indexed from number {@link #first}. Null marks a gap or a removed record. */
   private final List<@Nullable V> young = new ArrayList<>(0);
 
   private long first;
@@ -26,7 +27,7 @@ final class YoungRecords<V> implements StateWriter.Unsettled {
     this.encode = encode;
   }
 
-  /** Adds one with the highest number so far. */
+  /** Adds a record, whose number must be the highest so far. */
   void add(StateWriter writer, long number, V record) {
     if (young.isEmpty()) {
       first = number;
@@ -38,7 +39,7 @@ final class YoungRecords<V> implements StateWriter.Unsettled {
     young.add(record);
   }
 
-  /** Puts another in the place of one. Returns false if that is on its page. */
+  /** Replaces a buffered record. Returns false if the record has already been flushed to its page. */
   boolean replace(long number, V record) {
     if (take(number) == null) {
       return false;
@@ -47,7 +48,7 @@ final class YoungRecords<V> implements StateWriter.Unsettled {
     return true;
   }
 
-  /** Removes one, and returns it; null if it is on its page. */
+  /** Removes and returns a buffered record, or returns null if it has already been flushed to its page. */
   @Nullable V take(long number) {
     return number >= first && number - first < young.size() ? young.set((int) (number - first), null) : null;
   }
