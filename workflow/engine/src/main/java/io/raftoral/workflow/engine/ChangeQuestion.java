@@ -11,11 +11,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the runs of one page that go a certain way at a changed place of their code. To know that takes each run's code a moment: until
- * all are known, the page is {@linkplain #conclude refused}, and what was found out is there when it is asked for again.
+ * Filters one page of runs by the code path that they take at a change ID ({@code WorkflowContext.changed}).
+ * Determining the path requires replaying each run, which is asynchronous. Until every result is available, the page
+ * is {@linkplain #conclude rejected} with a retryable error. The results are cached for the retry.
  */
 final class ChangeQuestion {
-  /** Of how many runs one page finds it out. */
+  /** The maximum number of runs that are evaluated for one page. */
   private static final int MAX_JUDGED = 500;
 
   private final @Nullable String changed;
@@ -23,10 +24,10 @@ final class ChangeQuestion {
   private final @Nullable Runs runs;
   private final List<Long> judged = new ArrayList<>();
 
-  /** Whether some are not known yet. */
+  /** Whether the result for any run is still pending. */
   private boolean waits;
 
-  /** Whether some have not come to the place, if there is one. */
+  /** Whether any run does not take the old path. The change ID is then validated, because it may not exist at all. */
   private boolean needsPlace;
 
   ChangeQuestion(RunFilter filter, @Nullable Runs runs) {
@@ -35,7 +36,7 @@ final class ChangeQuestion {
     this.runs = SearchConditions.asksForChange(filter) ? runs : null;
   }
 
-  /** Whether an open run is one of those; also if that cannot be known. */
+  /** Whether an open run matches the filter. A run whose path cannot be determined also matches. */
   boolean passes(RunInfo info) {
     if (changed == null && unchanged == null) {
       return true;
@@ -58,20 +59,20 @@ final class ChangeQuestion {
     return way;
   }
 
-  /** Whether the page has to end here. */
+  /** Whether the page has reached its limit of evaluated runs. */
   boolean isFull() {
     return judged.size() == MAX_JUDGED;
   }
 
   /**
-   * The page is complete.
+   * Finishes the page and discards the cached results.
    *
-   * @throws RefusedException if it is not known yet which runs belong to it, or if nobody can know
+   * @throws RefusedException if any result is still pending, or if this node does not know the change ID
    */
   void conclude() {
     if (waits) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "the code of runs has yet to go through their journals to find out which way they take; try again");
+          RefusedException.Code.UNAVAILABLE, "runs are still being replayed to determine which code path they take; try again");
     }
     if (runs == null) {
       return;

@@ -38,18 +38,21 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What clients ask for as commands of the log. Refuses what is not worth a place there. Any thread; reads the store. */
+/**
+ * Validates client requests and translates them into log commands. Invalid requests are rejected before they reach the
+ * log. May be called on any thread; reads the store.
+ */
 final class Commands {
-  /** How long the name of a signal and the id of a request may be, in bytes of UTF-8. */
+  /** The maximum length of a signal name or request ID, in UTF-8 bytes. */
   static final int MAX_NAME_BYTES = 256;
 
-  /** How long the id of a schedule may be, in bytes of UTF-8: those of its runs have a time behind it. */
+  /** The maximum length of a schedule ID, in UTF-8 bytes. The IDs of its runs append a timestamp to it. */
   static final int MAX_SCHEDULE_ID_BYTES = 200;
 
-  /** How much of the name is kept of who has done something, in characters. */
+  /** The maximum stored length of a requester's name, in characters. */
   private static final int MAX_BY = 200;
 
-  /** How many times one backfill may start. */
+  /** The maximum number of runs that one backfill may start. */
   static final int MAX_BACKFILL = 1_000;
 
   private final EngineConfig config;
@@ -68,7 +71,9 @@ final class Commands {
     restarts = new RestartCommands(this, reader, clock, config.envelopes());
   }
 
-  /** The run that a start finds; null if there is none of its id yet, and for all other requests. */
+  /**
+   * Returns the existing run with the workflow ID of a start request; null if there is none, or for any other request.
+   */
   @Nullable RunInfo found(Request.Command request) {
     if (!(request instanceof Request.Start || request instanceof Request.StartAgain)) {
       return null;
@@ -78,11 +83,11 @@ final class Commands {
   }
 
   /**
-   * The command for a request.
+   * Translates a request into a command.
    *
-   * @param found the run that a start has {@link #found}
-   * @param runs know as what open ones will read a signal
-   * @throws io.raftoral.workflow.RaftoralException if the request is refused
+   * @param found the result of {@link #found} for this request
+   * @param runs provides the types into which open runs decode their signals
+   * @throws io.raftoral.workflow.RaftoralException if the request is rejected
    */
   Command of(Request.Command request, @Nullable RunInfo found, Runs runs) {
     if (!(request instanceof Request.Start)) {
@@ -133,7 +138,7 @@ final class Commands {
       }
       case Request.PutQueue put -> {
         capabilities.require(Format.THIRD, put.shown());
-        // Refuses a name that no run could give.
+        // Rejects a name that a run could not use to refer to the queue.
         var _ = QueueEntry.in(put.name());
         yield new Command.PutQueue(clock.nowMs(), put);
       }
@@ -142,7 +147,7 @@ final class Commands {
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
       case Request.ChangeMember change ->
-          throw new IllegalArgumentException(change.shown() + " is the business of the node, not of its engine");
+          throw new IllegalArgumentException(change.shown() + " must be handled by the node, not by the workflow engine");
     };
   }
 
@@ -163,22 +168,22 @@ final class Commands {
         by(signal.by()));
   }
 
-  /** Whether the run itself looks at the fields of what it gets, which it cannot where a member runs an older release. */
+  /** Whether the run itself checks the payload for unknown fields. That requires format 3 on every member. */
   private boolean strict(boolean wanted) {
     return wanted && capabilities.format() >= Format.THIRD;
   }
 
-  /** The group's format. */
+  /** Returns the group's format. */
   int format() {
     return capabilities.format();
   }
 
-  /** Who asks, as it is kept: not at all where a member runs an older release. */
+  /** Returns the requester's name as it is stored. It is empty before format 3, which older members cannot read. */
   String by(String somebody) {
     return capabilities.format() >= Format.THIRD ? Texts.storable(Texts.start(somebody, MAX_BY)) : "";
   }
 
-  /** Older members would do to whichever run the id stands for what is meant for one alone. */
+  /** Requires format 3 for a request that targets a specific run: older members would apply it to the latest run. */
   private void checkRun(Request.Command request, long run) {
     if (run != Request.Command.ANY_RUN) {
       requireWithoutWaiting(Format.THIRD, request.shown() + " for run " + run + " alone");
@@ -189,16 +194,16 @@ final class Commands {
     try {
       capabilities.require(format, what);
     } catch (RefusedException older) {
-      // Whoever asks waits while every member may still say that it knows how, but not for an upgrade.
+      // The client may retry while the format could still be raised shortly, but must not wait for an upgrade.
       throw capabilities.mayRaiseFormat() ? older : bad(String.valueOf(older.getMessage()));
     }
   }
 
-  /** Refuses an update that the run's class does not have: its client would wait for an answer that never comes. */
+  /** Rejects an update that the workflow class does not declare. Its client would otherwise wait forever. */
   private void checkAnswered(String id, String update) {
     RunInfo info = reader.info(id);
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
-    // Code of another kind that names its signals need not name its updates.
+    // Other implementations of SignalTypes may declare their signals without declaring their updates.
     if (type != null
         && type.code() instanceof SignalTypes known
         && !(known.updates().isEmpty() && known.signals().isEmpty())
@@ -209,9 +214,9 @@ final class Commands {
   }
 
   /**
-   * Refuses a signal that its run cannot read, where that is known before it is acknowledged: of workflow classes always, of
-   * others if the run is awake here and handles the signal, or waits for it. The run ignores what comes through, and says so in
-   * its journal.
+   * Rejects a signal whose payload the run cannot decode, if the payload type is known at this point. It is always
+   * known for workflow classes. For other workflows it is known if the run is awake on this node and handles or awaits
+   * the signal. A run ignores an unreadable signal that passes this check, and records that in its journal.
    */
   private void checkReadable(Runs runs, String id, String signal, byte[] json) {
     RunInfo info = reader.info(id);
@@ -234,10 +239,10 @@ final class Commands {
   // ---------------------------------------------------------------------------------------------- starts
 
   /**
-   * The command for a start.
+   * Builds the command for a start request.
    *
-   * @param known the run of the same id, null if there is none yet
-   * @param replacesKnown whether a new run takes the place of {@code known}; it must not inherit that run's ciphertext
+   * @param known the existing run with the same ID; null if there is none
+   * @param replacesKnown whether a new run replaces {@code known}; it must not inherit that run's ciphertext
    */
   private Command.Start start(Request.Start start, @Nullable RunInfo known, boolean replacesKnown) {
     String id = start.workflowId();
@@ -252,7 +257,10 @@ final class Commands {
     return new Command.Start(clock.nowMs(), id, type.name(), type.version(), input, start.timeoutMs(), headers, start.delayMs());
   }
 
-  /** Refuses it with code {@code UNAVAILABLE} while a member runs a release that cannot do it. */
+  /**
+   * Builds the command for a start with options. Fails with {@code UNAVAILABLE} while a member's release does not
+   * support them.
+   */
   private Command.StartAgain startAgain(Request.StartAgain again, byte[] json, @Nullable RunInfo known) {
     capabilities.require(
         Format.SECOND,
@@ -263,7 +271,7 @@ final class Commands {
     if (again.queue() != null) {
       capabilities.require(Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
       if (again.start().delayMs() > 0) {
-        throw bad("workflow \"" + again.workflowId() + "\" cannot wait for a time and in a queue");
+        throw bad("workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
       }
     }
     if (again.start().delayMs() < 0 || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
@@ -283,7 +291,10 @@ final class Commands {
         again.queue());
   }
 
-  /** Whether the applier is certain to begin a new run in place of {@code known}. A child is kept while its parent may await it. */
+  /**
+   * Whether the applier is certain to replace {@code known} with a new run. A child is kept while its parent may await
+   * it.
+   */
   private boolean replacesFinishedRun(Request.StartAgain again, RunInfo known) {
     if (again.reuse() == IdReuse.NEVER) {
       return false;
@@ -297,7 +308,7 @@ final class Commands {
         && !reader.request(known, again.requestId()).known();
   }
 
-  /** The type that is meant, 0 being the newest version. */
+  /** Returns a type that is registered on this node, or rejects the request. Version 0 means the newest. */
   private WorkflowType<?, ?> type(String type, int version) {
     WorkflowType<?, ?> found = types.find(type, version);
     if (found == null && capabilities.isLimited(type, version)) {
@@ -313,19 +324,19 @@ final class Commands {
     return found;
   }
 
-  /** The type that is meant, in a version that every member has. */
+  /** Returns the type in a version that every member has registered, or rejects the request. */
   WorkflowType<?, ?> startable(String type, int version) {
     WorkflowType<?, ?> newest = type(type, version);
     int everywhere = version == 0 ? capabilities.newest(type) : version;
     List<String> lacking = capabilities.lacking(type, everywhere == ClusterCapabilities.NONE ? newest.version() : everywhere);
     if (!lacking.isEmpty()) {
-      // A node that has just been started with it may not have said so yet: a client that tries again soon may succeed.
+      // Retryable: a node that was just started with the type may not have announced it yet.
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "workflow type " + type + " version " + newest.version()
               + (newest.runsOn().equals(WorkflowType.EVERY_NODE)
                   ? " is not registered on " + String.join(", ", lacking)
-                      + " yet, where the run could not go on; start these nodes with a release that has it, then try again"
+                      + " yet, where the run would be blocked; start these nodes with a release that has it, then try again"
                   : " runs on " + (newest.runsOn().equals(WorkflowType.SOME_NODES) ? "some nodes" : "nodes with label " + newest.runsOn())
                       + " alone: that needs owners=every-node on all members, and "
                       + (capabilities.isFull() ? "fewer versions of such types than there have been; " : "takes effect a moment later; ")
@@ -335,8 +346,8 @@ final class Commands {
   }
 
   /**
-   * The headers that a run gets: none while a member runs a release that knows of none. Clients that cannot do without them
-   * ask with {@link Request.StartAgain}.
+   * Returns the headers of a new run. They are dropped while a member's release does not support headers. Clients that
+   * require them use {@link Request.StartAgain}.
    */
   private Map<String, String> headers(Request.Start start) {
     if (capabilities.format() == Format.FIRST) {
@@ -346,9 +357,10 @@ final class Commands {
   }
 
   /**
-   * The headers that the runs of a schedule get.
+   * Returns the headers for the runs of a schedule.
    *
-   * @throws RefusedException with code {@code UNAVAILABLE} if there are some while a member runs a release that knows of none
+   * @throws RefusedException with code {@code UNAVAILABLE} if it has headers and a member's release does not support
+   *     them
    */
   private Map<String, String> headers(Schedule schedule) {
     if (!schedule.headers().isEmpty()) {
@@ -365,7 +377,7 @@ final class Commands {
     }
   }
 
-  /** The input as the type writes it, so that equal inputs are equal bytes. */
+  /** Decodes and re-encodes the input with the workflow's input type, so that equal inputs have equal bytes. */
   private byte[] canonical(WorkflowType<?, ?> type, byte[] input) {
     byte[] inputJson = opened("the input for workflow type " + type.name(), input);
     int max = config.limits().maxPayloadBytes();
@@ -382,7 +394,7 @@ final class Commands {
       throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
     }
     if (canonical.length > max) {
-      // Written out in full, with its defaults, a small text may be large.
+      // A short input can exceed the limit once its default values are written out.
       throw new LimitExceededException(
           "the input has " + canonical.length + " bytes as " + type.name() + " writes it, more than the " + max
               + " that a payload may have");
@@ -390,15 +402,18 @@ final class Commands {
     return canonical;
   }
 
-  /** A release whose input class has grown writes the same input in other bytes than the one that started the run. */
+  /**
+   * Compares a stored input with a canonical one. The stored input is canonicalized again, because the input class may
+   * have gained fields since it was written.
+   */
   private boolean sameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
     byte[] before;
     try {
       before = config.envelopes().open("the input that is known", known);
     } catch (PayloadException withoutKey) {
-      // It may come, and another node may have it.
+      // Retryable: the key may be added later, and another node may already have it.
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot take the request: " + withoutKey.getMessage());
+          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
     }
     try {
       return Arrays.equals(canonical(type, before), json);
@@ -407,14 +422,17 @@ final class Commands {
     }
   }
 
-  // -------------------------------------------------------------------------------------- values in envelopes
+  // ----------------------------------------------------------------------------------------------- encryption
 
-  /** What a client has sent, as JSON. */
+  /** Decrypts a client's payload, if necessary, and returns its JSON. */
   private byte[] opened(String what, byte[] json) {
     return RequestValues.open(config.envelopes(), what, json);
   }
 
-  /** An input as it is stored. No run begins in the clear where values are to be secret: it waits until all members can read them. */
+  /**
+   * Returns an input in its stored form. If encryption is configured, a run never starts with a plaintext input: the
+   * start is rejected until every member can read encrypted values.
+   */
   private byte[] sealedInput(byte[] json) {
     byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
     if (Envelopes.isSealed(stored)) {
@@ -423,7 +441,10 @@ final class Commands {
     return stored;
   }
 
-  /** The value of a signal as it is stored: its run may have begun before all members could read what is encrypted. */
+  /**
+   * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its run may have
+   * started before every member could read encrypted values.
+   */
   private byte[] sealedSignal(byte[] json) {
     return capabilities.format() >= Format.THIRD ? RequestValues.seal(config.envelopes()::seal, json) : json;
   }
@@ -453,7 +474,7 @@ final class Commands {
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
-      throw bad("schedule \"" + wanted.id() + "\" is never due: no time to come passes " + wanted.timing());
+      throw bad("schedule \"" + wanted.id() + "\" is never due: no future time matches " + wanted.timing());
     }
     Schedule schedule =
         new Schedule(
@@ -477,10 +498,10 @@ final class Commands {
     if (!replace || capabilities.format() < Format.THIRD) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
-    // What has come since the last run is made up for, as it would have been without the change.
+    // Catch up on the times that became due since the last run, as the schedule would have without the change.
     long dueMs = known == null ? Schedule.NEVER : known.progress().nextMs();
     long passedMs = dueMs == Schedule.NEVER ? nowMs : Math.min(dueMs, nowMs);
-    // The version is for the times that wait, which may have waited for another type.
+    // The version applies to buffered times, which may have been buffered for a different workflow type.
     Schedule.Progress progress =
         Schedule.Progress.NONE.due(Timings.next(wanted.timing(), passedMs)).passed(passedMs).versioned(type.version());
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
@@ -542,7 +563,7 @@ final class Commands {
     return schedule;
   }
 
-  // -------------------------------------------------------------------------------- what requests are refused for
+  // ---------------------------------------------------------------------------------------- validation and errors
 
   private void checkSize(String signal, byte[] json) {
     int max = config.limits().maxPayloadBytes();
@@ -575,7 +596,7 @@ final class Commands {
     return entry == null ? "" : "\"" + entry.queue() + "\"";
   }
 
-  /** What the client that proposed {@code command} is told; null if the request was accepted. */
+  /** Returns the error for the client that proposed {@code command}; null if the request was accepted. */
   static @Nullable RaftoralException refusal(Applied.Requested request, Command command) {
     String id = request.workflowId();
     return switch (request.reception()) {
@@ -589,7 +610,7 @@ final class Commands {
       case ENDED -> ended(id);
       case MOVED_ON ->
           bad(
-              "workflow \"" + id + "\" has ended, or was sent a signal, in this moment: look at its history again");
+              "workflow \"" + id + "\" has just ended or received a signal; check its history and try again");
       case REPLACED -> replaced(id);
       case STILL_OPEN -> Request.Delete.stillOpen(id);
       case AWAITED ->
@@ -611,11 +632,11 @@ final class Commands {
               "nothing was done to schedule \"" + id + "\": somebody else has changed it, or started a run of it, since you looked at"
                   + " it; look again");
       case TOO_MANY_SCHEDULES ->
-          new LimitExceededException("schedule \"" + id + "\" was not created: there are as many as there may be");
+          new LimitExceededException("schedule \"" + id + "\" was not created: the limit on schedules is reached");
       case FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "the request for workflow \"" + id + "\" was not taken: too many signals wait for it; try again later");
+              "the request for workflow \"" + id + "\" was rejected: it has too many pending signals; try again later");
       case NO_QUEUE -> noQueue(id);
       case QUEUE_GONE ->
           new RefusedException(
@@ -626,7 +647,7 @@ final class Commands {
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
               "nothing was done to queue \"" + id + "\": somebody else has changed it since you looked at it; look again");
-      case TOO_MANY_QUEUES -> new LimitExceededException("queue \"" + id + "\" was not created: there are as many as there may be");
+      case TOO_MANY_QUEUES -> new LimitExceededException("queue \"" + id + "\" was not created: the limit on queues is reached");
       case QUEUE_HOLDS_RUNS ->
           bad("queue \"" + id + "\" was not deleted, as runs wait there: let them begin, or purge it first");
       case QUEUE_FULL ->
@@ -674,6 +695,6 @@ final class Commands {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
         "workflow \"" + id + "\" has ended, and takes no more requests: raftoral workflow describe shows how, and restart"
-            + " lets it go on from a position");
+            + " resumes it from a journal position");
   }
 }

@@ -5,8 +5,9 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows how much of the state would survive a power cut, and makes it more from time to time. The log is never
- * compacted past that, so nothing is lost; flushing bounds how much of the log a restart applies again.
+ * Tracks the highest applied index that would survive a power failure, and flushes the state store to advance it. The
+ * log is never compacted past that index, so nothing is lost. Flushing bounds how much of the log is reapplied after a
+ * restart.
  */
 final class Durability {
   private final StateStore store;
@@ -18,7 +19,7 @@ final class Durability {
   private volatile boolean flushing;
   private volatile @Nullable RuntimeException failure;
 
-  /** Bytes applied since the last flush was begun. Confined to the apply thread. */
+  /** Bytes applied since the last flush started. Confined to the apply thread. */
   private long bytes;
 
   Durability(StateStore store, EngineRuntime runtime, long flushBytes, long durableIndex) {
@@ -29,7 +30,7 @@ final class Durability {
     writtenIndex = durableIndex;
   }
 
-  /** Throws if a flush has failed: the node has to stop. */
+  /** Throws if a background flush has failed. The node must then stop. */
   void check() {
     RuntimeException failed = failure;
     if (failed != null) {
@@ -37,7 +38,10 @@ final class Durability {
     }
   }
 
-  /** The state was applied up to {@code index}. Begins a flush in the background when enough has come together. */
+  /**
+   * Records that the state is applied up to {@code index}. Starts a background flush once enough bytes have
+   * accumulated.
+   */
   void written(long index, long moreBytes) {
     writtenIndex = index;
     bytes += moreBytes;
@@ -58,7 +62,7 @@ final class Durability {
     }
   }
 
-  /** Flushes and waits for it. */
+  /** Flushes synchronously. */
   void flushNow() {
     check();
     flush();
@@ -70,7 +74,7 @@ final class Durability {
     durable(upTo);
   }
 
-  /** The state is durable up to {@code index}. */
+  /** Records that the state is durable up to {@code index}. */
   synchronized void durable(long index) {
     durableIndex = Math.max(durableIndex, index);
     writtenIndex = Math.max(writtenIndex, index);

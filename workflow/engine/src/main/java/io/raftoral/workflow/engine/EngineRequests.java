@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients ask of an engine that has to go through the log. Any thread; futures are completed on the apply thread, and
- * whatever hangs on them must be quick.
+ * Proposes the client requests that change state, and responds once they are applied. Also performs admission control.
+ * May be called on any thread. Futures are completed on the apply thread, so their callbacks must be fast.
  */
 public final class EngineRequests {
   private final EngineConfig config;
@@ -45,12 +45,12 @@ public final class EngineRequests {
   private final LongAdder refusedStarts = new LongAdder();
 
   /**
-   * What was proposed here and is not applied yet: whichever proposal of a {@link Key} is applied answers everybody who asked for
-   * the same. Guarded by this; answers are given without the lock.
+   * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key} completes all proposals
+   * with that key. Guarded by this; futures are completed outside the lock.
    */
   private final Map<Key, List<Proposal>> open = new HashMap<>();
 
-  /** How many of these are starts, and how many are not. */
+  /** The number of pending proposals that are starts. The next field counts all others. */
   private int openStarts;
 
   private int openOthers;
@@ -59,27 +59,29 @@ public final class EngineRequests {
   private volatile @Nullable Runs runs;
   private volatile @Nullable Ownership ownership;
 
-  /** Why nothing is taken any more; null as long as the node runs. */
+  /** The error for all further requests; null while the node is running. */
   private volatile @Nullable RaftoralException stopped;
 
-  /** Why no new runs begin, whatever there is to do; null if they may. */
+  /** The reason for rejecting new runs regardless of load; null if there is none. */
   private volatile @Nullable String heldBack;
 
-  /** Written by the apply thread alone. */
+  /** Written only by the apply thread. */
   private volatile long openRuns;
 
-  /** By what a proposal is known. Clients choose request ids, so two workflows may well be sent the same one. */
+  /**
+   * Identifies a proposal. It includes the workflow ID, because clients may use one request ID for several workflows.
+   */
   private record Key(boolean starts, String workflowId, String requestId) {
-    /** All starts of one workflow id are answered together, whatever their request ids. */
+    /** All starts of one workflow ID are completed together, regardless of their request IDs. */
     static Key start(String workflowId) {
       return new Key(true, workflowId, "");
     }
   }
 
   /**
-   * A request that was proposed. One that was appended, and is not among what was applied up to its index, is lost for good
-   * and may be refused. So is one that was appended in an earlier term than the last applied entry, at whatever index: terms
-   * never decrease along a log.
+   * A proposed request that awaits its response. If it was appended and is still pending once its index has been
+   * applied, it is permanently lost and can be rejected. The same holds, at any index, if it was appended in an
+   * earlier term than the last applied entry, because terms never decrease along a log.
    */
   private final class Proposal implements ProposalListener {
     private static final long NOT_APPENDED = Long.MAX_VALUE;
@@ -87,10 +89,10 @@ public final class EngineRequests {
     private final Key key;
     private final Request.Command request;
 
-    /** What became of it in the log. */
+    /** The log command that the request was translated into. */
     private final Command command;
 
-    /** The run of the id that there was before, with whose input that of a start was compared. */
+    /** For a start, the existing run whose input it was compared with; null if there was none. */
     private final @Nullable RunInfo found;
 
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -119,7 +121,7 @@ public final class EngineRequests {
             reason == ProposalResult.Reason.OVERLOADED
                 ? new RefusedException(
                     RefusedException.Code.OVERLOADED,
-                    request.shown() + " was not taken: the leader has too much uncommitted; try again later")
+                    request.shown() + " was rejected: the leader has too many uncommitted entries; try again later")
                 : noLeader(request));
       }
     }
@@ -141,7 +143,7 @@ public final class EngineRequests {
     commands = new Commands(config, types, capabilities, reader, clock);
   }
 
-  /** From now on, something can be proposed. */
+  /** Supplies the components that need the group. Requests are accepted from then on. */
   void bind(Proposer opened, Ownership acting, Runs bound) {
     ownership = acting;
     runs = bound;
@@ -149,9 +151,11 @@ public final class EngineRequests {
   }
 
   /**
-   * Carries out a command, once a request id, however often it is repeated. Completes with the answer when it is applied here.
-   * Fails with {@code LimitExceededException}, or with {@code RefusedException}: {@code NO_LEADER} if this node is not active or
-   * the proposal was lost, {@code OVERLOADED}, or what is wrong with the request.
+   * Executes a command at most once per request ID. The future completes when the command is applied on this node.
+   *
+   * <p>It fails with {@code LimitExceededException} or {@code RefusedException}. The code is {@code NO_LEADER} if this
+   * node is not active or the proposal was lost, {@code OVERLOADED} if a limit is reached, and otherwise describes
+   * what is wrong with the request.
    */
   public CompletableFuture<Answer> execute(Request.Command request) {
     try {
@@ -197,12 +201,18 @@ public final class EngineRequests {
     return acting != null && acting.epoch(ownerSlot(request)) != Ownership.PASSIVE;
   }
 
-  /** Whether a workflow's owner carries out a request, and not the leader, who may lack the type of a schedule. */
+  /**
+   * Whether a request is executed by a slot's owner instead of the leader. That includes creating a schedule for a
+   * type that only some nodes run, because the leader may not have the type.
+   */
   public boolean isForOwner(Request.Command request) {
     return request.isForOwner() && !isForNobody(request) || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
   }
 
-  /** Whether it needs no code, and is for a run whose type no node can run at present. Whoever acts for that next has applied it by then. */
+  /**
+   * Whether the request is a signal or cancellation for a run whose type no node can currently execute. These need no
+   * workflow code, and the run's next owner will have applied them before it takes over.
+   */
   private boolean isForNobody(Request.Command request) {
     Ownership acting = ownership;
     return (request instanceof Request.Signal || request instanceof Request.Cancel)
@@ -211,7 +221,9 @@ public final class EngineRequests {
         && Holder.NOBODY.equals(acting.owners().holder(ownerSlot(request)));
   }
 
-  /** The slot that says who carries out a request which is for a workflow's owner: a start needs a node that has the type. */
+  /**
+   * Returns the slot whose owner executes the request. For a start it depends on the type, which the owner must have.
+   */
   public int ownerSlot(Request.Command request) {
     return switch (request) {
       case Request.Start start -> ownerSlot(start.workflowId(), start.type(), start.version());
@@ -228,7 +240,7 @@ public final class EngineRequests {
         : acting.owners().slot(workflowId, type, version == 0 ? capabilities.newest(type) : version);
   }
 
-  /** Why nobody carries out a request that is for a workflow's owner; null if somebody soon does. */
+  /** Explains why no node can execute a request that needs an owner; null if there is an owner, or soon will be. */
   public @Nullable String nobodyFor(Request.Command request) {
     Ownership acting = ownership;
     OwnerTable owners = acting == null ? OwnerTable.NONE : acting.owners();
@@ -237,10 +249,10 @@ public final class EngineRequests {
     return type != null && Holder.NOBODY.equals(owners.holder(slot)) ? capabilities.nobodyFor(type) : null;
   }
 
-  /** The slot that says who acts for a workflow, whether there is one of this id or not. */
+  /** Returns the slot whose owner executes a workflow ID. The workflow need not exist. */
   public int ownerSlot(String workflowId) {
     Ownership acting = ownership;
-    // Only types with slots of their own are a reason to read the disk.
+    // Read the store only if some types have dedicated slots.
     RunInfo info = acting == null || acting.owners().types().isEmpty() ? null : reader.info(workflowId);
     return info == null ? KeyLayout.slot(workflowId) : info.ownerSlot();
   }
@@ -248,12 +260,12 @@ public final class EngineRequests {
   private static RefusedException noLeader(Request.Command request) {
     return new RefusedException(
         RefusedException.Code.NO_LEADER,
-        request.shown() + " was not taken: this node does not lead, or does not act for the workflow; try again");
+        request.shown() + " was rejected: this node is not the leader, or does not own the workflow; try again");
   }
 
   private Proposal admitted(Request.Command request, Command command, @Nullable RunInfo found) {
     boolean begins = start(command) != null;
-    // Those that wait have a limit of their own.
+    // Queued runs do not count towards the limit on open runs: their queue has its own limit.
     boolean waits = command instanceof Command.StartAgain again && again.queue() != null;
     String busy = waits ? tooMuchToDo() : begins ? busy() : null;
     int max = config.limits().maxOutstandingStarts();
@@ -265,7 +277,7 @@ public final class EngineRequests {
       }
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          request.shown() + " was not taken: " + (busy == null ? max + " others are under way" : busy) + "; try again later");
+          request.shown() + " was rejected: " + (busy == null ? max + " other requests are in flight" : busy) + "; try again later");
     }
     return proposal;
   }
@@ -278,27 +290,27 @@ public final class EngineRequests {
     };
   }
 
-  /** From now on no new runs begin, for the reason {@code why}; or they may again, if that is null. */
+  /** Rejects new runs with the reason {@code why}. Passing null accepts them again. */
   public void holdBack(@Nullable String why) {
     heldBack = why;
   }
 
-  /** Whether new runs may begin at present. */
+  /** Whether new runs are currently accepted. */
   boolean admits() {
     return busy() == null;
   }
 
-  /** What keeps new runs from beginning, null if nothing does. Work that has begun goes on whatever this says. */
+  /** Returns the reason for rejecting new runs; null if they are accepted. Running work is not affected. */
   private @Nullable String busy() {
     String held = tooMuchToDo();
     if (held != null) {
       return held;
     }
     int max = config.limits().maxOpenRuns();
-    return openRuns + outstandingStarts() < max ? null : openRuns + " runs are open, and " + max + " may be";
+    return openRuns + outstandingStarts() < max ? null : openRuns + " runs are open, and " + max + " is the limit";
   }
 
-  /** What keeps the node from taking anything new, null if nothing does. */
+  /** Returns the reason for rejecting all new runs, including queued ones; null if the node is not overloaded. */
   private @Nullable String tooMuchToDo() {
     String held = heldBack == null ? memoryRejection() : heldBack;
     return held == null && isLogFull()
@@ -316,19 +328,21 @@ public final class EngineRequests {
     return to != null && to.isOverloaded();
   }
 
-  /** Whether new runs are refused so that what has begun may end. */
+  /** Whether new runs are rejected so that running ones can finish. */
   boolean isOverloaded() {
     return tooMuchToDo() != null;
   }
 
-  /** How many starts were refused since there was too much to do. */
+  /** The number of starts that were rejected because of overload. */
   long refusedStarts() {
     return refusedStarts.sum();
   }
 
-  // ------------------------------------------------------------------------------------- what is open
+  // -------------------------------------------------------------------------------- pending proposals
 
-  /** Registers a proposal, unless there are {@code max} of its kind. */
+  /**
+   * Registers a proposal. Returns false if {@code max} proposals of its kind (starts or others) are already pending.
+   */
   private synchronized boolean add(Proposal proposal, int max) {
     if ((proposal.key.starts ? openStarts : openOthers) >= max) {
       return false;
@@ -350,7 +364,7 @@ public final class EngineRequests {
     return openStarts;
   }
 
-  /** Removes some of those that are known by this key, to be answered. */
+  /** Removes and returns the matching proposals with this key. The caller must complete them. */
   private synchronized List<Proposal> take(Key key, Predicate<? super Proposal> which) {
     List<Proposal> same = open.get(key);
     if (same == null) {
@@ -365,7 +379,7 @@ public final class EngineRequests {
     return taken;
   }
 
-  /** Removes some of all, to be answered. */
+  /** Removes and returns all matching proposals. The caller must complete them. */
   private synchronized List<Proposal> take(Predicate<? super Proposal> which) {
     if (open.isEmpty()) {
       return List.of();
@@ -383,7 +397,7 @@ public final class EngineRequests {
 
   // ------------------------------------------------------------------------------------- the apply thread
 
-  /** A start was applied, or has found a run. */
+  /** Handles an applied start, which either created a run or found an existing one. */
   void applied(Applied.Started started) {
     started(started.info());
   }
@@ -397,8 +411,9 @@ public final class EngineRequests {
   }
 
   /**
-   * Rule <b>Heard by its owner</b>: a request about a workflow is answered by the process that acts for it where the request stands in
-   * the log. If that has become another one meanwhile, the client has to ask that.
+   * Fails the proposal and returns false if this process no longer owns the workflow. This implements the rule
+   * <b>Heard by its owner</b>: a request is acknowledged by the process that owns the workflow at the request's
+   * position in the log. If ownership has moved, the client must retry on the new owner.
    */
   private boolean isHeard(Proposal proposal) {
     Request.Command request = proposal.request;
@@ -409,22 +424,22 @@ public final class EngineRequests {
     return heard;
   }
 
-  /** Answers a start with the run that it has made or found, or says that it is another one. */
+  /** Completes a start with the run that it created or found. Fails it if that run has a different type or input. */
   private static void started(CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
     Command.Start start = Objects.requireNonNull(start(command));
     Envelopes.Comparison same = info.compareStart(start.type(), start.input());
     if (same == Envelopes.Comparison.UNKNOWN && found != null && Arrays.equals(found.startInput(), info.startInput())) {
-      // The command would have the very input of the run if it were the same.
+      // If the inputs were equal, the command would have reused the run's stored bytes.
       same = Envelopes.Comparison.DIFFERENT;
     }
     if (same == Envelopes.Comparison.SAME) {
       answer.complete(new Answer.Started(info.run()));
     } else if (same == Envelopes.Comparison.UNKNOWN) {
-      // Two came at once, encrypted with different keys. The next attempt finds the run, and looks at its input.
+      // Two concurrent starts were encrypted with different keys. The retry finds the run and compares its input.
       answer.completeExceptionally(
           new RefusedException(
               RefusedException.Code.NO_LEADER,
-              "workflow " + info.workflowId() + " was started by somebody else at the same time; try again"));
+              "workflow " + info.workflowId() + " was started concurrently by another request; try again"));
     } else {
       answer.completeExceptionally(
           new RefusedException(
@@ -435,7 +450,7 @@ public final class EngineRequests {
     }
   }
 
-  /** Another request was applied, or found nothing that it could change. */
+  /** Handles any other applied request, including one that had no effect. */
   void applied(Applied.Requested request) {
     for (Proposal proposal : take(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
       if (!isHeard(proposal)) {
@@ -449,13 +464,16 @@ public final class EngineRequests {
       }
     }
     if (request.reception() != Applied.Reception.ACCEPTED && request.reception() != Applied.Reception.KNOWN) {
-      // A start has failed: the run does not take its signal, or the queue not the run.
+      // The request may be a start whose signal was rejected by the run, or whose run was rejected by the queue.
       take(Key.start(request.workflowId()), proposal -> proposal.request.requestId().equals(request.requestId()))
           .forEach(proposal -> proposal.answer.completeExceptionally(Objects.requireNonNull(Commands.refusal(request, proposal.command))));
     }
   }
 
-  /** Everything up to {@code index}, an entry of {@code term}, is applied, and {@code open} runs have not ended. */
+  /**
+   * Records the applied index, its term and the number of open runs, and fails the proposals that are now known to be
+   * lost.
+   */
   void appliedUpTo(long index, long term, long open) {
     openRuns = open;
     take(proposal -> proposal.isLost(index, term))
@@ -463,8 +481,8 @@ public final class EngineRequests {
   }
 
   /**
-   * The state was replaced. A start that was proposed here may be contained in it: only then it is not lost. Any other request
-   * will be found when it is repeated.
+   * Completes the pending starts that an installed snapshot contains, so that they are not reported as lost. Other
+   * requests are deduplicated when the client retries them.
    */
   void restored() {
     List<Key> asked;
@@ -479,7 +497,7 @@ public final class EngineRequests {
     }
   }
 
-  /** The node stops: callers that wait are told, and so are later ones. */
+  /** Fails all pending requests and rejects later ones, because the node is stopping. */
   void stop(RaftoralException why) {
     stopped = why;
     take(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(why));

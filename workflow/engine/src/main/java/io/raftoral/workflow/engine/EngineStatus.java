@@ -3,28 +3,28 @@ package io.raftoral.workflow.engine;
 import io.raftoral.workflow.engine.run.RunMemory;
 
 /**
- * An engine at one moment.
+ * A point-in-time summary of an engine's state and counters.
  *
- * @param active whether workflows run actively here
- * @param term the newest term that the engine was told of
- * @param asleepRuns how many of the open runs sleep: no node needs a thread for them
- * @param awakeRuns how many runs have a replica in this node's memory
- * @param blockedRuns runs whose replica here cannot go on; {@code describe} says why
- * @param longestBlockedMs for how long the first of them has not gone on
- * @param stuckRuns runs with a thread here that does not come out of the workflow's code
- * @param effectsInFlight side effects that run here at this moment
- * @param oldestEffectMs for how long the oldest of them runs
- * @param leftEffects bodies of effects that still run here although their time was over or they were cancelled: they do not
- *     listen to interrupts
- * @param maxOpenRuns how many runs may be open before starts are refused here
- * @param overloaded whether running work was refused lately for want of capacity, or disks are full; starts are refused then
- * @param refusedStarts how many starts were refused here since the node began, since there was too much to do
- * @param divergences how often the code of a run did something else here than was recorded, since the node began
- * @param share for which part of the workflows this node acts, from 0 to 1
- * @param receivedSlots how many slots of workflow ids it has got from other nodes since it began
- * @param failingSchedules of how many schedules the last two runs have failed; 0 where this node does not lead
- * @param memory the use of the memory budget for runs
- * @param quarantinedRuns how many runs this node does not execute because they killed its process
+ * @param active whether this node is the active leader
+ * @param term the highest term that the engine has seen
+ * @param asleepRuns the number of open runs that are sleeping, and so need no thread on any node
+ * @param awakeRuns the number of runs with a replica in this node's memory
+ * @param blockedRuns the number of runs whose replica on this node is blocked; {@code describe} gives the reason
+ * @param longestBlockedMs the longest time for which any of these runs has been blocked
+ * @param stuckRuns the number of runs with a thread on this node that is stuck in workflow code
+ * @param effectsInFlight the number of side effects running on this node
+ * @param oldestEffectMs the running time of the oldest of these side effects
+ * @param leftEffects the number of side effects that timed out or were cancelled, but still run because they ignore
+ *     interrupts
+ * @param maxOpenRuns the number of open runs at which this node rejects starts
+ * @param overloaded whether starts are rejected because running work recently lacked capacity or disks are full
+ * @param refusedStarts the number of starts rejected because of overload since the node started
+ * @param divergences the number of mismatches between workflow code and a journal since the node started
+ * @param share the fraction of all slots that this node owns, from 0 to 1
+ * @param receivedSlots the number of slots received from other nodes since the node started
+ * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is the leader
+ * @param memory the usage of the memory budget for runs
+ * @param quarantinedRuns the number of runs that this node does not execute because they crashed its process
  */
 public record EngineStatus(
     boolean active,

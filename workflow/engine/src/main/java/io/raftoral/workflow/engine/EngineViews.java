@@ -47,15 +47,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What this node has applied, and what it does about it. How new that is, is the caller's business. Any thread. */
+/**
+ * Read access to the state that this node has applied, and to its local replicas of runs. The caller is responsible
+ * for any freshness guarantee. May be called on any thread.
+ */
 public final class EngineViews {
-  /** A run and a place in its journal; the first of them is missing in tokens of release 0.1.0. */
+  /** A history page token: a run number and a journal cursor. Tokens from release 0.1.0 have no run number. */
   private static final Pattern TOKEN = Pattern.compile("(?:([0-9]{1,18})\\.)?((?:[0-9a-f]{2})*)");
 
-  /** How much of the values of a run is shown, in bytes: less than an answer may have, which holds other things as well. */
+  /**
+   * The maximum total size of the values in a run description. It is below the response limit to leave space for other
+   * fields.
+   */
   private static final int MAX_SHOWN_BYTES = 2 << 20;
 
-  /** The end of the year 9999: deadlines may be as far away as a long can say. */
+  /** The end of the year 9999. Deadlines are capped to this for display, because they can be as large as any long. */
   private static final long MAX_SHOWN_MS = 253_402_300_799_000L;
 
   private final EngineConfig config;
@@ -68,7 +74,7 @@ public final class EngineViews {
   private final Queries queries;
   private final StrictJson strictJson;
 
-  /** Gives null before the engine has its group. */
+  /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
   EngineViews(
@@ -92,7 +98,7 @@ public final class EngineViews {
     strictJson = new StrictJson(reader, types, runs, config.envelopes());
   }
 
-  /** Answers a request from what this node has applied. */
+  /** Serves a read request from the state that this node has applied. */
   public Answer answer(Request.Read request) {
     return switch (request) {
       case Request.Query query -> {
@@ -121,7 +127,7 @@ public final class EngineViews {
         ? Answer.unknown(id)
         : new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW,
-            "workflow \"" + id + "\" has no run " + run + ", or has it no more: raftoral workflow list --id shows those it has");
+            "workflow \"" + id + "\" has no run " + run + ", or it was deleted: raftoral workflow list --id shows its runs");
   }
 
   private Answer schedules(String id) {
@@ -144,17 +150,17 @@ public final class EngineViews {
         : new Answer.Queues(List.of(found));
   }
 
-  /** Finds fields that the workflow's types do not have. */
+  /** Returns the validator that rejects JSON fields which the workflow's types do not declare. */
   public StrictJson strictJson() {
     return strictJson;
   }
 
-  /** Whether this node has applied the start of a run of this id. */
+  /** Whether this node has applied the start of a run with this workflow ID. */
   public boolean exists(String id) {
     return reader.has(id);
   }
 
-  /** A run in full, null if this node knows none of this id. */
+  /** Describes the latest run of a workflow ID; null if this node has none. */
   public @Nullable RunDescription describe(String id) {
     return describe(id, Request.Describe.NEWEST);
   }
@@ -214,38 +220,42 @@ public final class EngineViews {
     return json == null ? doing : doing.withReported(text(RunActivity.MAX_REPORTED, json));
   }
 
-  /** How many bytes each value may have: if all together are too long, those that take more than their share are cut. */
+  /**
+   * Returns the size limit for each value. If the total is too large, every value gets an equal share of the maximum.
+   */
   private static int share(Collection<byte[]> values) {
     long bytes = values.stream().mapToLong(value -> value.length).sum();
     return bytes <= MAX_SHOWN_BYTES ? Integer.MAX_VALUE : MAX_SHOWN_BYTES / values.size();
   }
 
-  /** A value's JSON; if it had to be cut, it is none any more, and says so. */
+  /**
+   * Returns a value's JSON for display. A truncated value is no longer valid JSON, and ends with a note that says so.
+   */
   private static String text(int share, byte[] json) {
     String text = Payloads.text(json);
     return json.length <= share
         ? text
-        // A character has up to three bytes.
+        // A char takes up to three bytes in UTF-8.
         : Texts.start(text, Math.max(1, share / 3)) + "… (" + json.length + " bytes in all, too long to be shown)";
   }
 
-  /** A page of runs. */
+  /** Returns a page of the runs that match the filter. */
   public RunPage list(RunFilter filter) {
     return finder.list(filter);
   }
 
-  /** A page of a run's journal, null if this node knows no run of this id. */
+  /** Returns a page of a run's journal; null if this node has no run with this workflow ID. */
   public @Nullable HistoryPage history(String id, String pageToken) {
     return history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
   }
 
-  /** All pages are of one run, also if the id moves on to another. */
+  /** The token pins the run, so that all pages come from one run even if a newer run takes over the workflow ID. */
   private @Nullable HistoryPage history(String id, String pageToken, int limit) {
     Matcher token = TOKEN.matcher(pageToken);
     if (!token.matches()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "\"" + pageToken + "\" is not a page token that a history has given out");
+          "\"" + pageToken + "\" is not a page token from a history response");
     }
     RunInfo info = token.group(1) == null ? reader.info(id) : reader.info(id, Long.parseLong(token.group(1)));
     if (info == null) {
@@ -267,20 +277,20 @@ public final class EngineViews {
               filled.entry().outcome() instanceof Outcome.EffectDone ? key(info, filled) : "",
               filled.entry().outcome() instanceof Outcome.EffectDone effect ? Payloads.text(effect.input()) : ""));
     }
-    // Nodes of older releases may be asked for the next page, and cannot read a place after the last entry of a branch.
+    // An older node may serve the next page, and cannot parse a cursor that points past the last entry of a branch.
     String next = HexFormat.of().formatHex(capabilities.format() >= Format.THIRD ? page.after() : page.next());
     return new HistoryPage(entries, next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
   }
 
-  /** As what an attempt of an effect was known outside; empty if the run that has made it is not known. */
+  /** Returns the idempotency key of a side effect; empty if the run that executed the effect is unknown. */
   private String key(RunInfo info, StateReader.JournalPage.Filled filled) {
     RunInfo made = info;
     boolean kept = filled.entry().author().incarnation() == 0;
     if (kept && filled.entry().timeMs() >= info.startedMs()) {
-      // Restarted in an older format, which does not say when it was made.
+      // The run was restarted in an older format, which does not record the entry's original time.
       return "";
     }
-    // What a restart has kept has the key of the run before.
+    // An entry that a restart copied keeps the key of the run that executed it.
     while (kept && made != null && filled.entry().timeMs() < made.startedMs()) {
       made = made.origin().restartOf() == RunInfo.Origin.NOBODY ? null : reader.info(info.workflowId(), made.origin().restartOf());
     }
@@ -288,7 +298,7 @@ public final class EngineViews {
     return made == null || open == null ? "" : open.operationKey(made, filled.branch(), filled.entry().position());
   }
 
-  /** An outcome's value for people. */
+  /** Formats an outcome's value for display. */
   private static String shown(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a -> shown(a.result());
@@ -323,32 +333,35 @@ public final class EngineViews {
   }
 
   /**
-   * Answers a query, as JSON; null if this node knows no run of this id.
+   * Executes a query and returns its result as JSON; null if this node has no run with this workflow ID.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if there is no such query, or it refused
+   * @throws RefusedException with code {@code BAD_REQUEST} if the query does not exist or fails
    */
   public byte @Nullable [] query(String id, String name, byte[] argumentJson) {
     return queries.answer(id, name, argumentJson);
   }
 
-  /** Whether this node lacks the code of a run, which others have. */
+  /** Whether the run's type is limited to certain nodes and is not registered on this one. */
   public boolean lacksCode(String id) {
     RunInfo info = reader.info(id);
     return info != null && info.ownerSlot() != info.slot() && types.find(info.type(), info.version()) == null;
   }
 
-  /** The type of a workflow's latest run; empty if there is none. */
+  /** Returns the type of a workflow's latest run; empty if there is none. */
   public String workflowType(String id) {
     RunInfo info = reader.info(id);
     return info == null ? "" : info.type();
   }
 
-  /** Whether {@link #forClients} has anything to do here. */
+  /** Whether {@link #forClients} has to convert the results of any registered type. */
   public boolean resultsDiffer() {
     return types.resultsDiffer();
   }
 
-  /** The end of a run as clients of every release read it. Reads the state, so it is not for the apply thread. */
+  /**
+   * Converts a run's result to the encoding that clients of every release can read. Reads the store, so it must not be
+   * called on the apply thread.
+   */
   public RunEnd forClients(RunEnd end) {
     RunInfo info = end.outcome() instanceof Result.Value ? reader.info(end.workflowId()) : null;
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
@@ -365,7 +378,7 @@ public final class EngineViews {
     return new RunEnd(end.workflowId(), end.run(), end.status(), new Result.Value(envelopes.seal(readable)));
   }
 
-  /** What this node does about a run, and what keeps it from going on here. */
+  /** Returns the state of this node's replica of a run, including the reason if it is blocked. */
   public RunReplica replica(String id) {
     Runs bound = boundRuns();
     RunInfo info = reader.info(id);
@@ -385,7 +398,7 @@ public final class EngineViews {
         config.node(), head.status().ended() ? RunReplica.State.ENDED : RunReplica.State.ASLEEP, null, List.of(), position);
   }
 
-  /** The same with the threads that work for the run here, if it is active here. */
+  /** Like {@link #replica}, but includes the run's threads if the run is active on this node. */
   public RunReplica replicaWithThreads(String id) {
     RunReplica replica = replica(id);
     RunInfo info = reader.info(id);
@@ -397,10 +410,11 @@ public final class EngineViews {
   }
 
   /**
-   * An operator's decision about a run that cannot go on here: its replica is built again from the journal, or this node
-   * stops following the run until it is active.
+   * Applies an operator's decision about a replica that is blocked on this node.
    *
-   * @return what this node does about the run then
+   * @param again true to rebuild the replica from the journal; false to stop following the run until this node is
+   *     active for it
+   * @return the state of the replica afterwards
    */
   public RunReplica decide(String id, boolean again) {
     RunInfo info = reader.info(id);
@@ -410,7 +424,7 @@ public final class EngineViews {
     return replica(id);
   }
 
-  /** What this node announces: its format, and what is registered on it, sorted by name and version. */
+  /** Returns this node's announcement: its format and its registered types, sorted by name and version. */
   public List<TypeVersion> types() {
     if (config.format() == Format.FIRST) {
       return types.all();
@@ -419,37 +433,37 @@ public final class EngineViews {
     return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream()).toList();
   }
 
-  /** The group's {@link Format}, as this node has applied it. */
+  /** Returns the group's {@link Format}, as applied on this node. */
   public int format() {
     return capabilities.format();
   }
 
-  /** Whether the group's format may soon be newer: runs that begin now would keep the old one. */
+  /** Whether the group's format may be raised shortly. Runs that start now would keep the old format. */
   public boolean mayRaiseFormat() {
     return capabilities.mayRaiseFormat();
   }
 
-  /** Members that have never said what they can run. */
+  /** Returns the members that have never announced their types. */
   public List<Long> silentMembers() {
     return capabilities.silent();
   }
 
-  /** What nodes have said that they can run, by their ids. */
+  /** Returns the types that each node has announced, by node ID. */
   public List<NodeTypes> nodes() {
     return capabilities.nodes();
   }
 
-  /** A schedule, null if there is none of this id. */
+  /** Returns the schedule with this ID; null if there is none. */
   public @Nullable Schedule schedule(String id) {
     return reader.schedule(id);
   }
 
-  /** All schedules, by id. */
+  /** Returns all schedules, sorted by ID. */
   public List<Schedule> schedules() {
     return reader.schedules();
   }
 
-  /** All queues, by name. */
+  /** Returns all queues, sorted by name. */
   public List<QueueDescription> queues() {
     return reader.queues(clock.nowMs());
   }

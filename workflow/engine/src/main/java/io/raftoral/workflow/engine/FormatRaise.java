@@ -11,8 +11,8 @@ import io.raftoral.workflow.wire.Format;
 import java.util.HexFormat;
 
 /**
- * Raises the group's {@link Format} as soon as every member has announced a newer one. The active node proposes it; a proposal
- * that is lost with its leader is made again by the next one. Any thread.
+ * Raises the group's {@link Format} as soon as every member has announced a newer one. The leader proposes the change.
+ * If the proposal is lost in a leader change, the next leader repeats it. Thread-safe.
  */
 final class FormatRaise implements ProposalListener {
   private static final long AGAIN_MS = 100;
@@ -22,7 +22,7 @@ final class FormatRaise implements ProposalListener {
   private final ClusterCapabilities capabilities;
   private final GroupClock clock;
 
-  /** Which format was proposed last, and not refused. Others may know a newer one later. */
+  /** The last format that was proposed and not rejected. Members may announce a newer one later. */
   private int proposed;
 
   FormatRaise(EngineRuntime runtime, Proposer proposer, ClusterCapabilities capabilities, GroupClock clock) {
@@ -32,7 +32,7 @@ final class FormatRaise implements ProposalListener {
     this.clock = clock;
   }
 
-  /** This node became active: what it proposed in an earlier term may be lost. */
+  /** Called when this node becomes the active leader. A proposal from an earlier term may have been lost. */
   void activated() {
     synchronized (this) {
       proposed = 0;
@@ -40,12 +40,15 @@ final class FormatRaise implements ProposalListener {
     look();
   }
 
-  /** Something changed that may allow a newer format. */
+  /** Proposes a newer format if every member has announced it. */
   void look() {
     raise(capabilities.announcedFormat());
   }
 
-  /** Counts members that have never been up as new: their first start has to be in a release that knows the format. */
+  /**
+   * Like {@link #look}, but ignores members that have never been up. They must first start with a release that
+   * supports the format.
+   */
   void lookAtThoseSeen() {
     raise(capabilities.formatOfThoseSeen());
   }

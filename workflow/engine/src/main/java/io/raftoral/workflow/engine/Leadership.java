@@ -9,37 +9,37 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
 
 /**
- * Who leads the group, as far as this node knows, and how this node hands leadership over. Written by the apply thread, read
- * by any.
+ * Tracks this node's view of the group's leader, and performs leadership transfers. Written by the apply thread; may
+ * be read on any thread.
  *
- * <p>It is handed over by the rule named Transfer: effects are stopped first, and never start again in that term. So a leader
- * that was asked to hand over is of no use for longer, and asks again, in turn with other voters, until one has taken over.
+ * <p>A transfer follows the rule <b>Transfer</b>: side effects are stopped first, and never restart in that term. The
+ * leader can then do no useful work, so it retries with each voter in turn until one takes over.
  */
 public final class Leadership {
-  /** How long a transfer may take before another node is asked to take over, in milliseconds. */
+  /** How long a transfer may take before the next voter is tried, in milliseconds. */
   static final long TRANSFER_MS = 2_000;
 
   private final EngineRuntime runtime;
 
-  /** The members that may lead. */
+  /** The members that can become leader. */
   private volatile List<Long> voters = List.of();
 
   private volatile RoleChange role = new RoleChange(0, Message.NOBODY, false);
   private volatile long changes;
 
-  /** Of the newest entry that was applied. */
+  /** The term of the last applied entry. */
   private volatile long appliedTerm;
 
-  /** The newest term that this node has heard of. */
+  /** The highest term that this node has seen. */
   private volatile long term;
 
-  /** Run before this node acts as a leader, on the apply thread. */
+  /** Runs on the apply thread before this node acts as leader. */
   private volatile Runnable onLeading = () -> {};
 
-  /** Who led last; {@link Message#NOBODY} if nobody has since this node started. */
+  /** The last known leader; {@link Message#NOBODY} if there has been none since this node started. */
   private long lastLeader = Message.NOBODY;
 
-  /** The newest term in which this node led; 0 if it never has. */
+  /** The last term in which this node was leader; 0 if it never was. */
   private long ledTerm;
 
   Leadership(EngineRuntime runtime, long appliedTerm) {
@@ -47,34 +47,34 @@ public final class Leadership {
     applied(appliedTerm);
   }
 
-  /** From now on {@code task} is run whenever this node is about to lead. It must be quick. */
+  /** Sets the task that runs whenever this node is about to act as leader. It must be fast. */
   public void onLeading(Runnable task) {
     onLeading = task;
   }
 
-  /** This node's role, and who leads. */
+  /** Returns this node's role and the current leader. */
   public RoleChange role() {
     return role;
   }
 
-  /** How often this node learned of another leader than the last one. */
+  /** Returns the number of leader changes that this node has observed. */
   public long changes() {
     return changes;
   }
 
-  /** The term of the newest entry that was applied here. */
+  /** Returns the term of the last entry applied on this node. */
   public long appliedTerm() {
     return appliedTerm;
   }
 
-  /** The newest term that this node has heard of. */
+  /** Returns the highest term that this node has seen. */
   long term() {
     return term;
   }
 
   /**
-   * Stops effects, and begins to hand over. Does nothing if {@code node} is this one or does not vote: effects would stop
-   * for nothing, and where there is no other voter they would never start again.
+   * Stops side effects and starts a leadership transfer. Does nothing if {@code node} is this node or is not a voter:
+   * side effects would stop needlessly, and without another voter they would never restart.
    */
   void transfer(Group group, Proposer proposer, Runs runs, long node) {
     RoleChange now = role;
@@ -91,8 +91,8 @@ public final class Leadership {
   }
 
   /**
-   * The voter after {@code node}, in the order of their ids. Asking for oneself costs one round and does nothing, unless
-   * all others have lost their vote meanwhile: then it begins a new term here.
+   * Returns the voter after {@code node} in ID order, wrapping around. Selecting this node wastes one attempt, unless
+   * it has become the only voter. In that case it starts a new term.
    */
   private long another(long node) {
     return voters.stream()
@@ -107,7 +107,7 @@ public final class Leadership {
     voters = present;
   }
 
-  /** Whether this node has led in {@code asked}, and in no later term. */
+  /** Whether {@code asked} is the last term in which this node was leader. */
   boolean ledLastIn(long asked) {
     return ledTerm == asked;
   }
@@ -126,7 +126,7 @@ public final class Leadership {
     }
   }
 
-  /** An entry of this term was applied. */
+  /** Records the term of an applied entry. */
   final void applied(long entryTerm) {
     appliedTerm = entryTerm;
     term = Math.max(term, entryTerm);

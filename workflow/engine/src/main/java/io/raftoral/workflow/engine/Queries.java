@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries from committed state: on any node, of runs that sleep or have ended too, without their threads. How
- * new the state is that they see is the caller's business. Any thread.
+ * Executes queries against committed state. A query does not need the run's threads, so it works on any node, and for
+ * sleeping and finished runs. The caller is responsible for any freshness guarantee. May be called on any thread.
  */
 final class Queries {
   private final StateReader reader;
@@ -43,7 +43,7 @@ final class Queries {
     this.runs = runs;
   }
 
-  /** The answer as JSON; null if no run has this id. */
+  /** Returns the query result as JSON; null if no run has this workflow ID. */
   byte @Nullable [] answer(String id, String name, byte[] argumentJson) {
     RunInfo newest = reader.info(id);
     if (newest == null) {
@@ -80,7 +80,7 @@ final class Queries {
     return RequestValues.seal(envelopes::seal, json);
   }
 
-  /** Where a key is missing, another node may have it. */
+  /** Decrypts a stored value. A missing key is retryable, because another node may have it. */
   private byte[] open(String what, byte[] stored) {
     try {
       return envelopes.open(what, stored);
@@ -89,7 +89,10 @@ final class Queries {
     }
   }
 
-  /** A run that has just continued another one has assigned nothing yet: until it comes to rest it looks like that one. */
+  /**
+   * Selects the run whose variables a query sees. A run that has just continued as new has assigned nothing yet, so
+   * its predecessor is used until it first waits or calls a side effect.
+   */
   private RunInfo shown(RunInfo newest) {
     RunInfo.Origin origin = newest.origin();
     Runs open = runs.get();
@@ -108,7 +111,7 @@ final class Queries {
     String what = "query " + query.name() + " of " + info.workflowId();
     try {
       byte[] json = RequestValues.open(envelopes, "the argument of " + what, argumentJson);
-      @SuppressWarnings("unchecked") // the class says so
+      @SuppressWarnings("unchecked") // the query declares the argument type
       A argument = (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       R answer;
       try (WorkflowLog.Context _ = WorkflowLog.Context.of(info)) {
@@ -124,7 +127,7 @@ final class Queries {
     }
   }
 
-  /** A run as it is committed. */
+  /** The committed state of a run, as query code sees it. */
   private final class Committed implements RunState {
     private final RunInfo newest;
     private final RunInfo info;
@@ -157,13 +160,13 @@ final class Queries {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // the class says so; null only if the input may be
+    @SuppressWarnings({"unchecked", "NullAway"}) // decoded as the given type; null only if I is nullable
     public <I extends @Nullable Object> I input(Class<? super I> type) {
       return (I) decode("the input of " + info.workflowId(), type, info.input());
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // likewise
+    @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <I extends @Nullable Object> I input(TypeRef<I> type) {
       return (I) decode("the input of " + info.workflowId(), type.type(), info.input());
     }
@@ -173,14 +176,14 @@ final class Queries {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // likewise
+    @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, Class<? super T> type, T initial) {
       byte[] json = variables.get(name);
       return json == null ? initial : (T) decode("variable " + name + " of " + info.workflowId(), type, json);
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // likewise
+    @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
       byte[] json = variables.get(name);
       return json == null ? initial : (T) decode("variable " + name + " of " + info.workflowId(), type.type(), json);

@@ -23,9 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Restarts of workflows from a position of their journals, as commands of the log. Any thread; reads the store. */
+/**
+ * Builds the log commands that restart a workflow from a journal position. May be called on any thread; reads the
+ * store.
+ */
 final class RestartCommands {
-  /** How large the part of a journal may be that is copied, in bytes: it travels in one command. */
+  /** The maximum size of the copied part of a journal, in bytes. It must fit in one command. */
   static final int MAX_BYTES = 3 << 20;
 
   private static final int PAGE = 1_000;
@@ -42,17 +45,17 @@ final class RestartCommands {
     this.envelopes = envelopes;
   }
 
-  /** What is taken over of a journal. */
+  /** The journal entries and signals that the new run inherits. */
   private static final class Copy {
     private final TreeMap<BranchPath, List<ByteString>> outcomes = new TreeMap<>();
     private final TreeMap<BranchPath, List<Long>> timesMs = new TreeMap<>();
 
-    /** What the source has received after the position, by the numbers in its inbox. */
+    /** The signals that the source run received after the restart position, by inbox sequence number. */
     private final TreeMap<Long, InboxEntry> signals = new TreeMap<>();
 
     private static final long JOINED = 0;
 
-    /** The last position of the main branch that has forked others which are not joined yet. */
+    /** The position of the main branch's last fork, if its branches have not been joined yet. */
     private long forkedAt = JOINED;
 
     private final Reencryption reencryption;
@@ -100,7 +103,7 @@ final class RestartCommands {
       }
     }
 
-    /** What is kept, with its times if every member knows them. */
+    /** Returns the copied outcomes of each branch. Timestamps are included only if every member supports them. */
     List<Command.Restart.Part> parts(boolean timed) {
       List<Command.Restart.Part> parts = new ArrayList<>();
       outcomes.forEach((branch, list) -> parts.add(new Command.Restart.Part(branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
@@ -112,7 +115,7 @@ final class RestartCommands {
     try {
       return command(asked);
     } catch (PayloadException codecOutage) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, asked.shown() + " was not taken: " + codecOutage.getMessage());
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, asked.shown() + " was rejected: " + codecOutage.getMessage());
     }
   }
 
@@ -130,14 +133,14 @@ final class RestartCommands {
       checkPosition(source, position);
       checkQueue(source);
     }
-    // Before the signals themselves are read: whatever comes from now on is not in the command.
+    // Read the count before the signals, so that any signal that is missing from the command changes it.
     RunHead head = reader.head(source);
     long sent = head.status().ended() ? Command.Restart.OVER : head.asks().signals();
     Copy copy = copy(source, position, asked.dropsSignals());
     if (!known && copy.forkedAt != Copy.JOINED) {
-      // Which branch is decisive would be decided anew, by branches that have ended as the old decision wanted.
+      // The join would select its deciding branch again, among branches whose outcomes depend on the old decision.
       throw Commands.bad(
-          "at position " + position + " of workflow \"" + id + "\" branches run that position " + copy.forkedAt
+          "at position " + position + " of workflow \"" + id + "\" there are unjoined branches that position " + copy.forkedAt
               + " has forked: restart from position " + (copy.forkedAt - 1) + ", or from where they are joined");
     }
     for (InboxEntry waiting : reader.inbox(source)) {
@@ -151,7 +154,10 @@ final class RestartCommands {
         commands.by(asked.by()), input, startInput);
   }
 
-  /** The command names its source, so it does nothing if another run takes that one's place before it is applied. */
+  /**
+   * Checks that the request targets the source run. The command names its source, so it has no effect if another run
+   * replaces the source before the command is applied.
+   */
   private void checkRun(RunInfo source, Request.Restart asked) {
     if (asked.run() == Request.Command.ANY_RUN || asked.run() == source.run()) {
       return;
@@ -188,7 +194,7 @@ final class RestartCommands {
 
   private Copy copy(RunInfo source, long position, boolean dropsSignals) {
     Copy copy = new Copy(new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
-    // Their callers still wait.
+    // These updates are kept even if signals are dropped, because their callers are still waiting.
     Map<String, InboxEntry> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());
     byte[] place = {};

@@ -6,24 +6,24 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Result;
 import org.jspecify.annotations.Nullable;
 
-/** How a run ended: with what came of it. */
+/** The final status and result of a run. */
 public record RunEnd(String workflowId, long run, RunStatus status, Result outcome) {
-  /** What it returned, as JSON; null unless it completed. */
+  /** Returns the result as JSON; null unless the run completed. */
   public @Nullable String result() {
     return outcome instanceof Result.Value value ? Payloads.text(value.json()) : null;
   }
 
-  /** Class name of what it failed with, null unless it failed. */
+  /** Returns the class name of the failure; null unless the run failed. */
   public @Nullable String failureType() {
     return outcome instanceof Result.Failure failure ? failure.type() : null;
   }
 
-  /** Null unless it failed. */
+  /** Returns the message of the failure; null unless the run failed. */
   public @Nullable String failureMessage() {
     return outcome instanceof Result.Failure failure ? failure.message() : null;
   }
 
-  /** What callers that wait for the end are told. */
+  /** Returns the response for clients that await the run's result. */
   public Answer answer() {
     return switch (outcome) {
       case Result.Value value -> new Answer.Completed(value.json());

@@ -37,12 +37,12 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds runs, and says of each in brief how it is. Any thread. */
+/** Lists and searches runs, and builds their summaries. May be called on any thread. */
 final class RunFinder {
-  /** How many runs one page may look at, whether they pass the filter or not. */
+  /** The maximum number of runs examined for one page, including those that do not match the filter. */
   static final int MAX_EXAMINED = 10_000;
 
-  /** How much of an error a list shows. */
+  /** The maximum length of a failure message in a search result. */
   private static final int MAX_FAILURE_CHARS = 500;
 
   private final StateReader reader;
@@ -50,7 +50,7 @@ final class RunFinder {
   private final Searchable searchable;
   private final GroupClock clock;
 
-  /** Gives null before the engine has its group. */
+  /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
   RunFinder(StateReader reader, RunIndex index, Searchable searchable, GroupClock clock, Supplier<@Nullable Runs> runs) {
@@ -62,12 +62,12 @@ final class RunFinder {
   }
 
   /**
-   * A page of runs in the order in which they are stored. Looks at a bounded number of them, so it may be short, or
-   * empty.
+   * Returns a page of runs in storage order. The scan is bounded, so a page may be short or empty without being the
+   * last.
    */
   RunPage list(RunFilter filter) {
     String id = filter.workflowId();
-    // All runs of an id are in one slot.
+    // All runs of a workflow ID are in the same slot.
     Cursor from =
         id != null && filter.pageToken().isEmpty() ? new Cursor(KeyLayout.slot(id), 0) : Cursor.parse(filter.pageToken());
     List<Wanted> wanted = filter.variables().stream().map(Wanted::of).toList();
@@ -104,7 +104,7 @@ final class RunFinder {
     return new RunPage(found, next[0]);
   }
 
-  /** A page of runs that an index finds, each as it is now. */
+  /** Returns a page of runs from the search index, each with its current state. */
   RunMatches search(RunSearch search) {
     RunFilter filter = search.filter();
     List<Wanted> wanted = filter.variables().stream().map(Wanted::of).toList();
@@ -136,12 +136,15 @@ final class RunFinder {
     change.conclude();
     if (SearchConditions.asksForChange(filter) && !found.index().complete()) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "the index lacks runs that may go this way, as long as it is being built; try again, or list the runs");
+          RefusedException.Code.UNAVAILABLE, "the search index is still being built and may miss matching runs; try again, or list the runs");
     }
     return found;
   }
 
-  /** Open runs that wait for a time, the next one first. The state has those that sleep in that order, slot by slot. */
+  /**
+   * Returns the open runs that wait for a deadline, earliest first. The state indexes sleeping runs by deadline within
+   * each slot.
+   */
   private List<RunMatches.Match> due(Instant before, RunFilter filter, List<Wanted> wanted, ChangeQuestion change) {
     List<RunInfo> waiting = new ArrayList<>();
     for (DueIndex.Sleeping sleeping : reader.dueIndex().asleep(before.toEpochMilli(), MAX_EXAMINED)) {
@@ -204,11 +207,14 @@ final class RunFinder {
     return value == null ? null : value.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Few of very many open runs are stuck: of those that are awake nothing is read to find out, of others their head. */
+  /**
+   * Whether a run has been stuck for {@code time}. Few open runs are, so the common case is cheap: it reads nothing
+   * for an awake run, and only the head for any other.
+   */
   private boolean isStuck(int slot, long run, Duration time, Instant now, QueueDiagnosis diagnosis) {
     Runs open = runs.get();
     RunReplica.State state = open == null ? null : open.state(run);
-    // A replica that is blocked here says nothing about a run that sleeps everywhere else.
+    // A replica can be blocked on this node while the run is sleeping on all others.
     RunHead head = state == null || state == RunReplica.State.BLOCKED ? reader.headOrNull(slot, run) : null;
     List<RunActivity> activities =
         open != null && state != null && (head == null || !head.asleep())
@@ -222,7 +228,6 @@ final class RunFinder {
     return RunActivity.foremost(activities).filter(activity -> activity.isStuckFor(time, now)).isPresent();
   }
 
-  /** A run in brief. */
   RunSummary summary(RunInfo info, RunHead head, List<RunActivity> activities) {
     return new RunSummary(
         info.workflowId(),
@@ -237,7 +242,7 @@ final class RunFinder {
         head.status().ended() ? reader.successor(info) : RunInfo.Origin.NOBODY);
   }
 
-  /** What a run does, branch by branch; nothing if it has ended, or if this node does not run its code. */
+  /** Returns the activity of each branch; empty if the run has finished or this node does not execute its code. */
   List<RunActivity> activities(RunInfo info, RunHead head) {
     return activities(info, head, diagnosis());
   }
@@ -261,7 +266,7 @@ final class RunFinder {
     if (!head.activities().isEmpty()) {
       return head.activities();
     }
-    // It was laid to sleep in the first format, which does not say what it waits for.
+    // The run was suspended in format 1, which does not record what it waits for.
     long next = head.main().next();
     List<JournalEntry> last = reader.newestEntries(info, next, 1);
     Instant since = Instant.ofEpochMilli(last.isEmpty() ? info.startedMs() : last.getFirst().timeMs());
@@ -269,25 +274,25 @@ final class RunFinder {
     return List.of(new RunActivity("", until == null ? "wait" : "timer", "", 0, since, until, "", null, "", null));
   }
 
-  /** Why a run ended without a result, in brief; empty if it has not. */
+  /** Returns a short description of why a run ended without a result; empty if it is open or did not fail. */
   private String failure(RunInfo info, RunHead head) {
     boolean failed = head.status().ended() && head.status() != RunStatus.COMPLETED && head.status() != RunStatus.CONTINUED_AS_NEW;
     if (!failed || !(reader.result(info, head) instanceof Result.Failure failure)) {
       return "";
     }
     String text = failure.message().isEmpty() ? failure.type() : failure.type() + ": " + failure.message();
-    // Nobody could open a part of an envelope.
+    // A truncated envelope could not be decrypted.
     return Envelopes.isSealed(failure.message()) ? text : Texts.start(text, MAX_FAILURE_CHARS);
   }
 
-  /** The id of the run that has started this one, empty if none has. */
+  /** Returns the workflow ID of the parent run; empty if there is none. */
   String parent(RunInfo info) {
     RunInfo parent =
         info.origin().parent() == RunInfo.Origin.NOBODY ? null : reader.info(info.origin().parentSlot(), info.origin().parent());
     return parent == null ? "" : parent.workflowId();
   }
 
-  /** What a variable has to hold. */
+  /** A parsed condition on a variable's value. */
   private record Wanted(String variable, JsonMatch match) {
     static Wanted of(VariableCondition condition) {
       try {
@@ -300,7 +305,7 @@ final class RunFinder {
     }
   }
 
-  /** Where a page begins. */
+  /** The position at which a page starts. */
   private record Cursor(int slot, long run) {
     String token() {
       return slot + "." + run;
@@ -318,10 +323,10 @@ final class RunFinder {
           return cursor;
         }
       } catch (NumberFormatException malformed) {
-        // Answered below, as every other token that no page has given out.
+        // Rejected below, like any other invalid token.
       }
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token that a list has given out");
+          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token from a list response");
     }
   }
 }

@@ -18,10 +18,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses JSON with fields that the type does not have which is going to read it, as far as this node knows that type. Plain code
- * says what it reads only while it runs: of runs that sleep, or have not come so far, it is what others of their type have read here.
- * What no node knows by now the run itself ignores, and says so in its journal. Whatever else is wrong is found when it is read. Any
- * thread.
+ * Rejects request payloads with JSON fields that the target type does not declare, if this node knows that type.
+ *
+ * <p>A workflow that is not a workflow class reveals its payload types only while it runs. For a run that is sleeping
+ * or has not reached that point, the check uses the type that other runs of the same workflow type have used on this
+ * node. If the type is still unknown, the run itself ignores the payload and records that in its journal. Other errors
+ * are detected when the payload is decoded. May be called on any thread.
  */
 public final class StrictJson {
   private final StateReader reader;
@@ -37,9 +39,9 @@ public final class StrictJson {
   }
 
   /**
-   * Checks what a request holds.
+   * Checks the payloads of a request.
    *
-   * @throws RefusedException naming the field
+   * @throws RefusedException with the name of the unknown field
    */
   public void check(Request request) {
     switch (request) {
@@ -117,7 +119,7 @@ public final class StrictJson {
 
   private void check(String what, Type type, byte[] stored) {
     if (Envelopes.isSealed(stored) && !envelopes.areSecret()) {
-      // Whoever carries the request out has to be able to read it, and says so if it is not.
+      // This node cannot decrypt it. The node that executes the request must be able to, or reports the error.
       return;
     }
     byte[] json = RequestValues.open(envelopes, what, stored);

@@ -20,9 +20,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for something to be applied on this node: the end of a run, the answer of an update, an entry of the log. Works on
- * any node, and for ids that it has yet to hear of. Any thread; futures are completed on the apply thread, and whatever hangs on
- * them must be quick. Cancelling one ends the waiting.
+ * Lets callers wait until this node has applied the end of a run, the result of an update, or a log index. It works on
+ * any node, and for workflow IDs that the node has not seen yet.
+ *
+ * <p>May be called on any thread. Futures are completed on the apply thread, so their callbacks must be fast.
+ * Cancelling a future removes the waiter.
  */
 public final class Waits {
   private final StateReader reader;
@@ -31,13 +33,13 @@ public final class Waits {
   private final Waiters<Update, Result> updates = new Waiters<>();
   private final Waiters<Long, @Nullable Void> indexes = new Waiters<>();
 
-  // Written by the apply thread alone.
+  // Written only by the apply thread.
   private volatile long appliedIndex;
 
-  /** Why there are no more answers; null as long as the node runs. */
+  /** The error for all further waits; null while the node is running. */
   private volatile @Nullable RaftoralException stopped;
 
-  /** The end of a run, or of a later one of its id. */
+  /** Identifies a wait for the end of a run, or of a later run with the same workflow ID. */
   private record End(String workflowId, long run) implements Comparable<End> {
     @Override
     public int compareTo(End other) {
@@ -46,7 +48,7 @@ public final class Waits {
     }
   }
 
-  /** An update whose answer is waited for. */
+  /** Identifies a wait for the result of an update. */
   private record Update(String workflowId, String requestId) implements Comparable<Update> {
     @Override
     public int compareTo(Update other) {
@@ -55,7 +57,10 @@ public final class Waits {
     }
   }
 
-  /** Says of some runs that they are open, until just before their end is told here. */
+  /**
+   * An in-memory check that a run is open. It may miss open runs, and turns false before the run's waiters are
+   * completed.
+   */
   interface Awake {
     boolean has(String workflowId, long run);
   }
@@ -65,7 +70,7 @@ public final class Waits {
     this.awake = awake;
   }
 
-  /** Completes with the answer when what a client waits for is applied here. */
+  /** Serves a client's wait request. The future completes when the awaited event is applied on this node. */
   public CompletableFuture<Answer> await(Request.Wait wait) {
     return switch (wait) {
       case Request.AwaitEnd end -> answered(end(end.workflowId(), end.run()), RunEnd::answer);
@@ -79,14 +84,14 @@ public final class Waits {
     return answer;
   }
 
-  /** Completes once the end of the run that the id stands for is applied; at once if it is. */
+  /** Completes when the end of the workflow's latest run is applied, or immediately if it already is. */
   public CompletableFuture<RunEnd> end(String id) {
     return end(id, Request.AwaitEnd.ANY);
   }
 
-  /** Completes once the end of the run {@code run}, or of a later one of this id, is applied. */
+  /** Completes when the end of {@code run}, or of a later run with this workflow ID, is applied. */
   public CompletableFuture<RunEnd> end(String id, long run) {
-    // Registered before looking, here as below: what is applied in between is seen by one of the two.
+    // Register before reading the state, here and below, so that an event applied in between is not missed.
     CompletableFuture<RunEnd> future = ends.add(new End(id, run));
     if (run == Request.AwaitEnd.ANY || !(awake.has(id, run) || reader.isOpen(id, run))) {
       lookForEnd(id);
@@ -94,7 +99,7 @@ public final class Waits {
     return alive(ends, future);
   }
 
-  /** Completes with the answer of an update, once it has one; fails with {@code RUN_ENDED} if the run ends without. */
+  /** Completes with the result of an update. Fails with {@code RUN_ENDED} if the run ends without producing one. */
   public CompletableFuture<Result> update(String id, String requestId) {
     Update update = new Update(id, requestId);
     CompletableFuture<Result> future = updates.add(update);
@@ -130,7 +135,7 @@ public final class Waits {
     if (info == null) {
       return;
     }
-    // In this order: a run that has ended does not answer afterwards.
+    // Read the status first: if the run has ended, no result can appear afterwards.
     RunStatus status = reader.status(info);
     Result answer = reader.request(info, update.requestId()).answer();
     if (answer != null) {
@@ -157,12 +162,12 @@ public final class Waits {
     }
   }
 
-  /** Tells those who wait for the end of a run or of one before it, as that is the end of both. */
+  /** Completes the waiters for this run and for earlier runs with the same workflow ID. */
   void ended(RunEnd end) {
     ends.complete(new End(end.workflowId(), 0), new End(end.workflowId(), end.run() + 1), end);
   }
 
-  /** The run is over, and does not go on as another one: what it has not answered stays without one. */
+  /** Fails the pending updates of a run that ended without continuing as new. */
   private void over(String id) {
     updates.fail(new Update(id, ""), new Update(id + '\0', ""), () -> Commands.ended(id));
   }
@@ -172,13 +177,13 @@ public final class Waits {
     indexes.complete(0L, index + 1, null);
   }
 
-  /** The state was replaced, and may contain what is waited for. */
+  /** Rechecks all waiters after a snapshot was installed, because it may contain the awaited events. */
   void restored() {
     updates.awaited().forEach(this::look);
     ends.awaited().forEach(end -> lookForEnd(end.workflowId()));
   }
 
-  /** The node stops: callers that wait are told, and so are later ones. */
+  /** Fails all current and future waiters, because the node is stopping. */
   void stop(RaftoralException why) {
     stopped = why;
     ends.fail(why);
@@ -187,20 +192,23 @@ public final class Waits {
   }
 
   /**
-   * Who waits for something to be applied on this node, by what they wait for. After registering, callers look at the state
-   * once more, so that nothing is missed. Safe for use by several threads; futures are completed without the lock.
+   * Pending futures, sorted by the event that they wait for. Callers must check the state again after registering, so
+   * that they miss no event. Thread-safe; futures are completed outside the lock.
    *
-   * @param <K> what is waited for; an event answers a range of them
-   * @param <T> what they are told
+   * @param <K> the awaited event; one applied event completes a range of keys
+   * @param <T> the result of the futures
    */
   static final class Waiters<K extends Comparable<? super K>, T extends @Nullable Object> {
-    /** How many may wait; past it they are refused. */
+    /** The maximum number of waiters. Further ones are rejected. */
     static final int MAX_WAITERS = 1_000_000;
 
     private final TreeMap<K, List<Waiter>> byKey = new TreeMap<>();
     private int waiting;
 
-    /** Forgets itself when it is cancelled: clients ask again and again for what takes long. */
+    /**
+     * A future that deregisters itself when cancelled. Clients poll repeatedly during long waits, so it would
+     * otherwise leak.
+     */
     private final class Waiter extends CompletableFuture<T> {
       private final K key;
 
@@ -218,14 +226,14 @@ public final class Waits {
       }
     }
 
-    /** Waits. Cancelling the future ends that. */
+    /** Registers a waiter. Cancelling the future removes it. */
     synchronized CompletableFuture<T> add(K key) {
       Waiter waiter = new Waiter(key);
       if (waiting >= MAX_WAITERS) {
         waiter.completeExceptionally(
             new RefusedException(
                 RefusedException.Code.OVERLOADED,
-                "more than " + MAX_WAITERS + " requests wait on this node already; try again later"));
+                "more than " + MAX_WAITERS + " requests are already waiting on this node; try again later"));
         return waiter;
       }
       byKey.computeIfAbsent(key, any -> new ArrayList<>()).add(waiter);
@@ -243,22 +251,22 @@ public final class Waits {
       }
     }
 
-    /** What is waited for. */
+    /** Returns the keys that have waiters. */
     synchronized List<K> awaited() {
       return List.copyOf(byKey.keySet());
     }
 
-    /** Tells all who wait for something from {@code from} to {@code to}, which is not included. */
+    /** Completes the waiters with keys from {@code from} (inclusive) to {@code to} (exclusive). */
     void complete(K from, K to, T answer) {
       take(from, to).forEach(waiter -> waiter.complete(answer));
     }
 
-    /** Tells all who wait for something from {@code from} to {@code to}, which is not included, that it will not come. */
+    /** Fails the waiters with keys from {@code from} (inclusive) to {@code to} (exclusive). */
     void fail(K from, K to, Supplier<RaftoralException> why) {
       take(from, to).forEach(waiter -> waiter.completeExceptionally(why.get()));
     }
 
-    /** Fails all who wait: the node stops. */
+    /** Fails all waiters. */
     void fail(RaftoralException why) {
       List<Waiter> all;
       synchronized (this) {

@@ -55,9 +55,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows as a replicated state machine: applies what the group commits, and runs every open workflow, actively
- * where this process acts for it (the node that leads does, unless workflows have owners) and as a shadow elsewhere. What clients want goes through {@link #requests()}, {@link
- * #waits()} and {@link #views()}.
+ * The replicated state machine that executes workflows. It applies the entries that the group commits, and runs each
+ * open workflow: actively if this process owns it, and as a shadow otherwise. The leader owns all workflows unless
+ * ownership is distributed across the nodes. Clients use {@link #requests()}, {@link #waits()} and {@link #views()}.
  */
 public final class WorkflowEngine implements StateMachine {
   private final EngineConfig config;
@@ -86,7 +86,7 @@ public final class WorkflowEngine implements StateMachine {
 
   private volatile boolean stopped;
 
-  // Written by the apply thread alone.
+  // Written only by the apply thread.
   private volatile long appliedIndex;
   private volatile long snapshotsInstalled;
   private volatile long openRuns;
@@ -96,23 +96,23 @@ public final class WorkflowEngine implements StateMachine {
   private volatile Roster roster = Roster.NONE;
   private volatile ConfState configuration = ConfState.EMPTY;
 
-  /** Run when the roster has changed, on the apply thread. */
+  /** Runs on the apply thread when the roster has changed. */
   private volatile Runnable onRoster = () -> {};
 
-  /** What the engine has once it has its group. */
+  /** The components that exist only once the engine is bound to its group. */
   private record Moving(
       Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatRaise formatRaise) {}
 
-  /** How other nodes are reached. */
+  /** The channel for requests to other nodes. */
   private volatile Courier courier = Courier.NONE;
 
   private volatile CrashGuard crashGuard;
 
   /**
-   * Opens the engine on what {@code store} holds of the group. Nothing runs before {@link #bind}.
+   * Opens the engine on the group's state in {@code store}. Nothing runs before {@link #bind}.
    *
-   * @param types every workflow that this node can run
-   * @param store stays the caller's to close, after the engine
+   * @param types all workflow types that this node can run
+   * @param store owned by the caller, which must close it after the engine
    */
   public WorkflowEngine(
       EngineConfig config,
@@ -140,14 +140,16 @@ public final class WorkflowEngine implements StateMachine {
     index = new RunIndex(config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs());
     RunFinder finder = new RunFinder(reader, index, searchable, clock, this::runs);
     views = new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
-    // What a store holds when it is opened is what survived.
+    // Everything in a store that was just opened is durable.
     durability = new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
     leadership = new Leadership(runtime, applier.applied().term());
     groupChanged();
     published();
   }
 
-  /** Gives the engine its group, right after the driver has opened it: open runs begin to move. */
+  /**
+   * Binds the engine to its group and resumes the open runs. Call this right after the driver has opened the group.
+   */
   public void bind(Group group) {
     EngineConfig.Sharing sharing = config.sharing();
     Ownership ownership =
@@ -193,13 +195,15 @@ public final class WorkflowEngine implements StateMachine {
     return now == null ? null : now.runs;
   }
 
-  /** Whether a run of this id and number has a replica here: then it is open. Does not read the store. */
+  /**
+   * Whether this node has a replica of the run in memory, which implies that the run is open. Does not read the store.
+   */
   public boolean isAwake(String workflowId, long run) {
     Runs bound = runs();
     return bound != null && bound.isAwake(workflowId, run);
   }
 
-  /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
+  /** Hands off up to {@code slots} slots to another process. Only slots with no work in flight are chosen. */
   void give(Holder to, int slots, BitSet of) {
     moving().runs.give(to, slots, of);
   }
@@ -207,52 +211,51 @@ public final class WorkflowEngine implements StateMachine {
   private Moving moving() {
     Moving now = moving;
     if (now == null) {
-      throw new IllegalStateException("the engine was used before it was given its group");
+      throw new IllegalStateException("the engine was used before it was bound to its group");
     }
     return now;
   }
 
   // ------------------------------------------------------------------------------------------- any thread
 
-  /** Requests that change something. */
+  /** Returns the entry point for requests that change state. */
   public EngineRequests requests() {
     return requests;
   }
 
-  /** Waits for something to be applied here. */
+  /** Returns the entry point for waiting until an event is applied on this node. */
   public Waits waits() {
     return waits;
   }
 
-  /** What this node has applied, to look at. */
+  /** Returns read access to the state that this node has applied. */
   public EngineViews views() {
     return views;
   }
 
-  /** Where components report conditions that limit this node. */
+  /** Returns the registry in which components report conditions that limit this node. */
   public HealthChecks healthChecks() {
     return healthChecks;
   }
 
-  /** Where listeners for durations are registered. */
+  /** Returns the registry of latency listeners. */
   public LatencyRecorder.All latencies() {
     return latencies;
   }
 
-  /**
-   * From now on, {@code told} brings reports of replicas of this node that did something else than was recorded to the leader. It
-   * must be quick.
-   */
+  /** Sets the callback that forwards the divergences of this node's replicas to the leader. It must be fast. */
   public void reportDivergences(Consumer<Request.Diverged> told) {
     moving().runs.reportDivergences(told);
   }
 
-  /** What time it is for workflows. */
+  /** Returns the clock that workflows see. */
   public GroupClock clock() {
     return clock;
   }
 
-  /** Names and addresses of the nodes, as this node has applied them; revision 0 if they never changed. */
+  /**
+   * Returns the names and addresses of the members, as applied on this node. The revision is 0 if they never changed.
+   */
   public Roster roster() {
     return roster;
   }
@@ -262,12 +265,12 @@ public final class WorkflowEngine implements StateMachine {
     return clusterId;
   }
 
-  /** From now on {@code task} is run whenever the roster has changed, on the apply thread. It must be quick. */
+  /** Sets the task that runs on the apply thread whenever the roster has changed. It must be fast. */
   public void onRoster(Runnable task) {
     onRoster = task;
   }
 
-  /** From now on other nodes are reached this way. Before {@link #bind}. */
+  /** Sets the channel for requests to other nodes. Call this before {@link #bind}. */
   public void courier(Courier way) {
     courier = way;
   }
@@ -286,21 +289,22 @@ public final class WorkflowEngine implements StateMachine {
     return crashGuard.isSafeMode();
   }
 
-  /** Answers the process of another node that acts for workflows. */
+  /** Serves an ownership request from another node. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return moving().ownership.serve(request);
   }
 
-  /** Whether no run has begun yet, and each node is about to get its share of those to come. */
+  /** Whether no run has started yet and the initial distribution of slots across the nodes is still in progress. */
   public boolean isSharingOut() {
     return openRuns + endedRuns == 0 && capabilities.isSharingOut();
   }
 
   /**
-   * Raises the format of a group in which no run has begun, though some members have never been up. Whoever founds a cluster with
-   * this release can use all of it, and have its id in the keys of side effects, before the last node has started.
+   * Raises the format of a group in which no run has started, without waiting for members that have never been up. A
+   * newly bootstrapped cluster can then use every feature of this release, and include its cluster ID in idempotency
+   * keys, before its last node has started.
    *
-   * @return whether the group is new
+   * @return whether the group is new, that is, has no runs
    */
   public boolean foundWithoutSilentMembers() {
     if (openRuns + endedRuns > 0) {
@@ -310,32 +314,32 @@ public final class WorkflowEngine implements StateMachine {
     return true;
   }
 
-  /** For which workflows this process acts. */
+  /** Returns the component that tracks which workflows this process owns. */
   public Ownership ownership() {
     return moving().ownership;
   }
 
-  /** Who leads. */
+  /** Returns this node's view of the group's leader. */
   public Leadership leadership() {
     return leadership;
   }
 
-  /** States that were received and have taken the place of this node's own. */
+  /** Returns the number of received snapshots that have replaced this node's state. */
   public long snapshotsInstalled() {
     return snapshotsInstalled;
   }
 
-  /** How long commands took from being proposed here until they were applied here, in microseconds. */
+  /** Returns the latency from proposing a command on this node to applying it here, in microseconds. */
   public LogStats.Histogram commandMicros() {
     return moving().proposer.micros();
   }
 
-  /** Who votes and who learns, as this node has applied it. */
+  /** Returns the voters and learners, as applied on this node. */
   public ConfState configuration() {
     return configuration;
   }
 
-  /** A view of the engine; costs nothing. */
+  /** Returns the engine's current status. This is cheap. */
   public EngineStatus status() {
     Runs bound = runs();
     return new EngineStatus(
@@ -364,23 +368,28 @@ public final class WorkflowEngine implements StateMachine {
         crashGuard.quarantinedRuns());
   }
 
-  /** Digests the whole replicated state; takes time in proportion to it. */
+  /** Computes a digest of the whole replicated state, in time proportional to its size. */
   public StateImage.Digest stateDigest() {
     return StateImage.digest(keys, store);
   }
 
-  /** Whether the calling thread applies entries just now, or writes what came of them: it holds a lock. */
+  /**
+   * Whether the calling thread is applying entries or writing their results, and so holds the lock of the open batch.
+   */
   public boolean isWritingHere() {
     return open.isInUseHere();
   }
 
-  /** Lets effects end that may run only once, and begins none; see {@link Runs#drained}. */
+  /**
+   * Starts no more at-most-once side effects, and returns whether those in flight have finished; see
+   * {@link Runs#drained}.
+   */
   public boolean drained() {
     Runs bound = runs();
     return bound == null || bound.drained();
   }
 
-  /** Stops effects for good: the node is about to close. */
+  /** Stops side effects permanently, because the node is about to close. */
   public void stopEffects() {
     Runs bound = runs();
     if (bound != null) {
@@ -389,8 +398,8 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Hands leadership to {@code node}, by the rule named Transfer: effects are stopped first, and never start again in this
-   * term. Transfers are asked for here, not of the group.
+   * Transfers leadership to {@code node}. Following the rule <b>Transfer</b>, side effects are stopped first and never
+   * restart in this term. Always request a transfer through this method, not directly from the group.
    */
   public void transferLeadership(long node) {
     Moving now = moving;
@@ -420,9 +429,9 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * The same for whoever watches the store from below.
+   * Like {@link #apply(List)}, with an option for callers that inspect the underlying store directly.
    *
-   * @param writesAtOnce whether the store is to have the entries before anybody hears of them; see {@link OpenBatch}
+   * @param writesAtOnce whether to write the entries to the store before notifying any listener; see {@link OpenBatch}
    */
   public void apply(List<Committed> batch, boolean writesAtOnce) {
     if (stopped || batch.isEmpty()) {
@@ -446,7 +455,7 @@ public final class WorkflowEngine implements StateMachine {
     durability.written(applier.applied().index(), bytes);
     if (applier.hasChangedGroup()) {
       if (roster.revision() != applier.roster().revision()) {
-        // Without the others' addresses a node could not fetch again what it loses.
+        // Flush now: without its peers' addresses, a node could not fetch the state that it loses in a crash.
         durability.flushNow();
       }
       groupChanged();
@@ -512,7 +521,7 @@ public final class WorkflowEngine implements StateMachine {
     moving().holderAlarm.restored(silent);
   }
 
-  /** Whether this process has ended the run, which tells that once. */
+  /** Whether this process owned the run when it ended, so that only one node records the run's latency. */
   private boolean actsFor(Applied.Ended ended) {
     Ownership ownership = moving().ownership;
     return ownership.owners().inForce()
@@ -532,7 +541,7 @@ public final class WorkflowEngine implements StateMachine {
     requests.appliedUpTo(appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
   }
 
-  /** Others may be members, know other things, or hold another format. */
+  /** Propagates the applied membership, roster and format to the components that depend on them. */
   private void groupChanged() {
     ConfState members = applier.applied().confState();
     capabilities.members(members);
@@ -566,7 +575,7 @@ public final class WorkflowEngine implements StateMachine {
     activateIfDue();
   }
 
-  /** This node is ready to lead: it was elected, and has applied an entry of its own term. */
+  /** Activates this node once it is the leader and has applied an entry of its own term. */
   private void activateIfDue() {
     Runs bound = moving().runs;
     long term = leadership.term();
@@ -618,7 +627,7 @@ public final class WorkflowEngine implements StateMachine {
     return StateImage.view(keys, store, applier.applied());
   }
 
-  /** The state as it is now, to be read in parts, for backups. May be called on any thread. */
+  /** Returns a view of the current state that a backup can read in chunks. May be called on any thread. */
   public SnapshotView backupView() {
     return StateImage.view(keys, store);
   }
@@ -634,19 +643,19 @@ public final class WorkflowEngine implements StateMachine {
     return durability.durableIndex();
   }
 
-  // --------------------------------------------------------------------------------------------- the end
+  // -------------------------------------------------------------------------------------------- shutdown
 
-  /** Stops: effects are interrupted, threads unwind, waiting requests fail. */
+  /** Stops the engine: side effects are interrupted, threads unwind, and pending requests fail. */
   public void close() {
     stop(false);
     try {
       open.write();
     } catch (StorageException failed) {
-      // The store says so again when it is closed, and the log has what it lacks.
+      // The store reports the failure again when it is closed, and the unwritten entries are still in the log.
     }
   }
 
-  /** Stops as if the process had been killed: threads are abandoned, nothing more is proposed. */
+  /** Stops as if the process had been killed: threads are abandoned, and nothing more is proposed. */
   public void kill() {
     stop(true);
   }

@@ -1,8 +1,11 @@
 /**
- * The engine as the node assembles it: one replicated state machine, with the workflows that it runs. A request goes through {@code
- * EngineRequests}, becomes a command of the log in {@code Commands}, is proposed by {@code Proposer}, and answered when {@code
- * WorkflowEngine} has applied it. {@code .state} holds what is replicated, {@code .run} what runs, {@code .owners} who acts for it,
- * {@code .index} what lists are searched in, {@code .schedule} what is due; {@code .runtime} is the seam to threads and clocks. {@code .schedule} may use {@code .run}, and both the other two, which do not use one another.
+ * The workflow engine: a replicated state machine and the workflows that it executes. A request enters through
+ * {@code EngineRequests}, is translated into a log command by {@code Commands}, is proposed by {@code Proposer}, and
+ * is completed when {@code WorkflowEngine} has applied it.
+ *
+ * <p>{@code .state} contains the replicated state, {@code .run} workflow execution, {@code .owners} slot ownership,
+ * {@code .index} the search index, and {@code .schedule} schedules and alarms. {@code .runtime} abstracts threads and
+ * clocks. {@code .schedule} may depend on {@code .run}. Both may depend on {@code .state} and {@code .owners}.
  */
 @NullMarked
 package io.raftoral.workflow.engine;

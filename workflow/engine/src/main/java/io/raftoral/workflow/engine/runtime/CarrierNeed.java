@@ -5,21 +5,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How many carriers Java needs more than usual, as {@link CarrierCompensator} finds at each look: one for each that application code has
- * held for long.
+ * Computes how many extra carrier threads the virtual thread scheduler needs: one for each carrier that application
+ * code has held for a long time. {@link CarrierCompensator} calls it with each sample.
  *
- * <p>How long that is depends on how many carriers compute. Another one costs nothing beside those that hang. Beside those that compute it
- * slows all of them down, and the node's own threads, until the node counts as dead. And Java keeps it busy for as long as work waits,
- * needed or not. So for each processor's worth of carriers that compute beyond the usual ones, it takes {@value #SLOWER} times as long.
- * That does not hold for code that ignores an interrupt: nobody waits for its end, which may never come.
+ * <p>The threshold depends on how many carriers are using the CPU. Replacing a blocked carrier costs nothing.
+ * Replacing a CPU-bound one slows down all other threads, including the node's own, until the node is considered dead.
+ * The JVM also keeps an extra carrier busy for as long as tasks are queued, even when it is no longer needed. So the
+ * threshold grows by a factor of {@value #SLOWER} for each further processor count of CPU-bound carriers. This backoff
+ * does not apply to code that ignores an interrupt: nothing waits for that code, and it may never finish.
  *
  * <p>Confined to one thread.
  */
 final class CarrierNeed {
-  /** How long a carrier may be held before there is another one, and how often that is looked at. */
+  /** The sampling interval, and the minimum time for which a carrier must be held before another is added. */
   static final long HELD_NANOS = 100_000_000;
 
-  /** How many carriers there may be more than usual. */
+  /** The maximum number of extra carriers. */
   static final int MAX_MORE = 100;
 
   private static final int SLOWER = 4;
@@ -27,32 +28,34 @@ final class CarrierNeed {
   /** Carriers added per step, at least. With one per step, eight CPU-bound threads would stall a single core for a quarter of an hour. */
   private static final int MIN_BATCH = 2;
 
-  /** Seven minutes at most until there are more: code that computes for ever does not stop all workflows for ever. */
+  /** Caps the backoff at about seven minutes, so that an endless computation cannot stall all workflows forever. */
   private static final int MAX_STEPS = 6;
 
-  /** For so many looks code may go on after an interrupt. */
+  /**
+   * The number of samples for which a thread may ignore an interrupt before its carrier is replaced without backoff.
+   */
   private static final int MAX_DEAF_LOOKS = 10;
 
   private Map<Long, Use> uses = new HashMap<>();
   private long looks;
   private int computing;
 
-  /** When one was made up for last. */
+  /** When a held carrier was last compensated for. */
   private long grownNanos;
 
-  /** How many of those who wait are thought to keep their carriers: in native code, for example. */
+  /** The estimated number of waiting threads that are pinned to their carriers, for example in native code. */
   private int pinned;
 
   private int more;
 
-  /** A thread that runs an application's code. Compared by identity. */
+  /** A virtual thread that runs application code. Compared by identity. */
   static class Guest {
     final long sinceNanos;
 
-    /** Whether it runs or is ready to, or else waits. */
+    /** Whether the thread is runnable, as opposed to waiting. */
     boolean runs;
 
-    /** Whether it was interrupted, and has not taken notice. */
+    /** Whether the thread has a pending interrupt. */
     boolean isInterrupted;
 
     /** Whether it is known to be stuck or leaked, so that waiting for its end is pointless. */
@@ -66,16 +69,16 @@ final class CarrierNeed {
     }
   }
 
-  /** How much processor time a carrier has had, and at which look it had more last. */
+  /** A carrier's total CPU time, and the last sample in which it increased. */
   private record Use(long nanos, long look) {}
 
   /**
-   * How many more are needed now.
+   * Records a sample and returns the number of extra carriers that are needed.
    *
-   * @param guests those that have begun {@link #HELD_NANOS} ago or earlier
-   * @param cpuNanos the processor time of each carrier, by its id
-   * @param usual how many carriers Java has by itself
-   * @param anyFree whether a thread that was started to find out has got a carrier
+   * @param guests the threads that started at least {@link #HELD_NANOS} ago
+   * @param cpuNanos the CPU time of each carrier, by thread ID
+   * @param usual the scheduler's parallelism without extra carriers
+   * @param anyFree whether the latest probe thread got a carrier
    */
   int look(Collection<? extends Guest> guests, Map<Long, Long> cpuNanos, int usual, boolean anyFree, long nowNanos) {
     computing = computing(cpuNanos, usual);
@@ -84,7 +87,7 @@ final class CarrierNeed {
     double limitNanos = HELD_NANOS * Math.pow(SLOWER, steps);
     int held = 0;
     int waiting = 0;
-    // No more can have carriers that are not made up for: the others wait for one, and may be as old as they like.
+    // At most this many uncompensated threads can hold carriers. The rest are waiting for one, however old they are.
     int unknown = more == 0 || nowNanos - grownNanos >= limitNanos ? batch : 0;
     for (Guest guest : guests) {
       guest.deafLooks = guest.runs && guest.isInterrupted ? guest.deafLooks + 1 : 0;
@@ -106,7 +109,10 @@ final class CarrierNeed {
     return more;
   }
 
-  /** How many carriers have had a processor of late. The more there are, the longer each waits for its turn. */
+  /**
+   * Counts the carriers that recently used CPU time. The window grows with their number, as each is scheduled less
+   * often.
+   */
   private int computing(Map<Long, Long> cpuNanos, int usual) {
     looks++;
     Map<Long, Use> before = uses;

@@ -1,33 +1,34 @@
 package io.raftoral.workflow.engine.runtime;
 
 /**
- * The one seam through which the engine knows time, chance and threads, and the only way in which it blocks.
- * Production: {@link VirtualThreadRuntime}. Simulation: a deterministic scheduler.
+ * The engine's only source of time, randomness and threads, and its only way to block. Production uses
+ * {@link VirtualThreadRuntime}; the simulation uses a deterministic scheduler.
  *
  * <p>All methods may be called on any thread.
  */
 public interface EngineRuntime {
 
   /**
-   * Wall clock, in milliseconds since the epoch. May jump; the engine never relies on more than its being about right.
+   * Returns the wall-clock time in milliseconds since the epoch. It may jump; the engine only needs it to be roughly
+   * correct.
    */
   long nowMs();
 
-  /** How long to wait for a moment of the wall clock at most before looking at that again: it may have been set meanwhile. */
+  /** Returns the longest wait for a wall-clock deadline before the clock is read again, in case it was adjusted. */
   default long longestWaitMs() {
     return 60_000;
   }
 
-  /** Monotonic clock; the one on which {@code Group.leaseUntilNanos()} is stated. */
+  /** Returns the monotonic time, on the same clock as {@code Group.leaseUntilNanos()}. */
   long nanoTime();
 
-  /** A random number for identifiers. */
+  /** Returns a random number for use in identifiers. */
   long randomLong();
 
   /**
-   * Runs {@code body} on a thread of its own. Returns before or after it has begun.
+   * Runs {@code body} on a new thread. This method may return before or after the body has started.
    *
-   * @param body never throws
+   * @param body must not throw
    */
   EngineThread spawn(String name, Runnable body);
 
@@ -64,67 +65,70 @@ public interface EngineRuntime {
   }
 
   /**
-   * Parks the calling thread until it is woken. A wake that came before is not lost; returning without one is allowed.
-   * Clears an interrupt that was pending.
+   * Parks the calling thread until it is woken. An earlier wakeup is not lost, and spurious returns are allowed.
+   * Clears a pending interrupt.
    */
   void park();
 
   /**
-   * Runs a short task later. It must not block.
+   * Runs a short task after a delay. The task must not block.
    *
-   * @param delayMs at least so long from now
+   * @param delayMs the minimum delay
    */
   Cancellable schedule(long delayMs, Runnable task);
 
   /**
-   * Runs a short task later that comes again and again, whether there is anything to do or not. A simulation that leaps over idle time
-   * does not wait for it.
+   * Like {@link #schedule}, for one iteration of a polling task that recurs even when there is no work. A simulation
+   * that skips idle time does not wait for such tasks.
    */
   default void pulse(long delayMs, Runnable task) {
     schedule(delayMs, task);
   }
 
-  /** The same, with timers that no workflow can hold up. Their tasks must not take the lock of a run, as others do. */
+  /**
+   * Returns a runtime whose timers cannot be delayed by workflows. Unlike other timer tasks, its tasks must not take a
+   * run's lock.
+   */
   default EngineRuntime steady() {
     return this;
   }
 
   /**
-   * Runs an application's code on the calling thread. It may compute or block for as long as it likes; the others go on
-   * meanwhile.
+   * Runs application code on the calling thread. The code may compute or block indefinitely without stalling other
+   * threads.
    */
   default void lend(Runnable body) {
     body.run();
   }
 
   /**
-   * A side effect's body that runs here.
+   * Identifies one execution of a side effect on this node.
    *
-   * @param run the engine's number of the run
-   * @param branch its branch, as people see it
-   * @param position where the outcome will stand in that branch's journal
+   * @param run the run number
+   * @param branch the label of the branch
+   * @param position the position that the outcome will have in the branch's journal
    */
   record EffectRun(String name, long run, String branch, long position) {}
 
   /**
-   * The calling strand is about to run a side effect's body, or has run it. A simulation may let the node die there.
+   * Called immediately before and after the body of a side effect. A simulation may crash the node at these points.
    *
-   * @param returned whether the body is over
+   * @param returned whether the body has finished
    */
   default void atEffect(EffectRun effect, boolean returned) {}
 
-  /** Runs a task that blocks on the disk, off every other thread; tasks of one runtime run one after the other. */
+  /** Runs a task that blocks on disk I/O on a dedicated thread. The tasks of one runtime run sequentially. */
   void background(Runnable task);
 
-  /** A thread of the runtime. */
+  /** A thread created by the runtime. */
   interface EngineThread {
-    /** Ends the present or the next {@link EngineRuntime#park()} of this thread. */
+    /** Ends this thread's current or next {@link EngineRuntime#park()}. */
     void wake();
 
-    /** Interrupts whatever it blocks on, as {@link Thread#interrupt()} does. */
+    /** Interrupts the thread, like {@link Thread#interrupt()}. */
     void interrupt();
 
-    /** Where it is; empty if it has ended. */
+    /** Returns the thread's stack trace; empty if the thread has ended. */
     StackTraceElement[] stackTrace();
 
     /**
@@ -138,10 +142,10 @@ public interface EngineRuntime {
     default void markStuck() {}
   }
 
-  /** A task that may still be called off. */
+  /** A handle for cancelling a scheduled task. */
   @FunctionalInterface
   interface Cancellable {
-    /** Calls it off, if it has not run yet. */
+    /** Cancels the task if it has not run yet. */
     void cancel();
   }
 }

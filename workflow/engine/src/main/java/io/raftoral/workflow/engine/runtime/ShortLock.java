@@ -5,21 +5,22 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that is held for moments, by workflows' threads and the node's own: {@code try (ShortLock _ = lock.hold()) { … }}.
+ * A lock for short critical sections that workflow threads share with the node's own threads. Usage: {@code try
+ * (ShortLock _ = lock.hold()) { … }}.
  *
- * <p>A virtual thread that waits for a monitor gives its carrier back, and gets the next one only after all side effects that compute
- * just then, which may take seconds. Meanwhile nobody gets what it had locked before, and threads that came to the monitor after it
- * stand behind it, though it is free. So with this lock virtual threads do not stand in line: they look again until they get it. The
- * others wait as usual.
+ * <p>A virtual thread that waits for a monitor releases its carrier. It gets one again only after the CPU-bound side
+ * effects ahead of it, which can take seconds. In the meantime it keeps the locks that it already holds, and the
+ * threads queued behind it wait although the monitor is free. So virtual threads poll this lock instead of queueing
+ * for it. Platform threads block as usual.
  *
- * <p>Whoever holds it must not wait for anything but another lock of this kind. The lock of the applier's open batch alone is also held
- * while the state store is read and written.
+ * <p>The holder must not wait for anything except another {@code ShortLock}. The only exception is the lock of the
+ * applier's open batch, which is also held while the state store is read and written.
  */
 public final class ShortLock extends ReentrantLock implements AutoCloseable {
-  /** Some microseconds. */
+  /** Spins for a few microseconds. */
   private static final int LOOKS = 100;
 
-  /** Some tens of milliseconds: longer than a busy system leaves out a thread that could run. */
+  /** Spins for tens of milliseconds, which is longer than a busy system leaves a runnable thread descheduled. */
   private static final int MAX_LOOKS = 2_000_000;
 
   private static final int MAX_YIELDS = 10;
@@ -28,24 +29,24 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
 
   private final boolean first;
 
-  /** Is woken when the lock is free. Guarded by it. */
+  /** The thread to wake when the lock is released. Guarded by this lock. */
   private transient EngineRuntime.@Nullable EngineThread sleeper;
 
   private ShortLock(boolean first) {
     this.first = first;
   }
 
-  /** A lock that is taken before any other: a virtual thread that waits for it lets others run. */
+  /** Creates a lock that is acquired before any other. A virtual thread that waits for it yields its carrier. */
   public static ShortLock first() {
     return new ShortLock(true);
   }
 
-  /** A lock that is taken with another one held: a virtual thread that waits for it keeps its carrier. */
+  /** Creates a lock that is acquired while another is held. A virtual thread that waits for it keeps its carrier. */
   public static ShortLock inner() {
     return new ShortLock(false);
   }
 
-  /** Waits until the lock is free, and takes it until {@link #close()}. */
+  /** Acquires the lock, waiting if necessary. {@link #close()} releases it. */
   public ShortLock hold() {
     if (!tryLock()) {
       if (!Thread.currentThread().isVirtual()) {
@@ -59,7 +60,7 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     return this;
   }
 
-  @SuppressWarnings("ThreadPriorityCheck") // Only sooner or later depends on what a yield does.
+  @SuppressWarnings("ThreadPriorityCheck") // The yield affects only timing, not correctness.
   private void lookNowAndThen() {
     for (int times = 0; !isFreeWithin(LOOKS); times++) {
       if (times < MAX_YIELDS) {
@@ -70,7 +71,7 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     }
   }
 
-  /** Takes it if it is free at one of so many looks. */
+  /** Tries to acquire the lock, spinning at most the given number of times. */
   private boolean isFreeWithin(int looks) {
     for (int i = 0; i < looks; i++) {
       if (!isLocked() && tryLock()) {
@@ -82,8 +83,9 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /**
-   * Wakes a thread that will take this lock, which the caller holds: the first one when it is free, any more at once. A thread that is
-   * woken often takes the processor of the one that wakes it: it would find the lock held by one that does not run, and pause.
+   * Wakes a thread that will acquire this lock, which the caller must hold. The first such wakeup is deferred until
+   * the lock is released; further ones happen immediately. A woken thread often preempts its waker, and would then
+   * find the lock held by a descheduled thread and have to pause.
    */
   public void wakeAfter(EngineRuntime.EngineThread thread) {
     if (sleeper == null) {

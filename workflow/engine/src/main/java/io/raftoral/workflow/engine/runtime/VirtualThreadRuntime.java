@@ -15,11 +15,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production runtime: a virtual thread for each of the engine's, one platform thread for timers and one for what blocks on
- * the disk.
+ * The production runtime. Engine threads are virtual threads; timers and disk I/O each have a dedicated platform
+ * thread.
  */
 public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable {
-  /** Workflows make tokens of it that must not be guessed. */
+  /** A secure generator, because workflows derive tokens from it that must be unguessable. */
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** How many side effects may run on platform threads at once. */
@@ -35,20 +35,20 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
-   * A runtime of its own for one node.
+   * Creates the runtime of one node.
    *
-   * @param name prefixes the names of its threads
+   * @param name the prefix of its thread names
    */
   public VirtualThreadRuntime(String name) {
     this(name, System::currentTimeMillis);
   }
 
-  /** A runtime of its own for one node, with another wall clock than the system's. */
+  /** Creates the runtime of one node with a custom wall clock. */
   public VirtualThreadRuntime(String name, LongSupplier wallClock) {
     this(name, wallClock, new VirtualThreadRuntime(name + "-steady", wallClock, null));
   }
 
-  /** Threads are started when they are first needed. */
+  /** Threads are started lazily. */
   private VirtualThreadRuntime(String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime steady) {
     this.steady = steady;
     this.name = name;
@@ -60,9 +60,9 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   }
 
   /**
-   * One thread that runs what is due, one after the other. Setting a timer takes no lock: a virtual thread that had to wait for one
-   * would give its carrier back, and get another one only after all side effects that compute just then, while it holds what others
-   * wait for.
+   * Creates the single-threaded timer executor. It is a {@link ForkJoinPool} because that schedules tasks without a
+   * lock. A virtual thread that waited for a lock would release its carrier, and then wait behind all CPU-bound side
+   * effects while holding locks that other threads need.
    */
   private static ForkJoinPool timers(String threadName) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -153,7 +153,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
       Future<?> future = timers.schedule(task, Math.max(0, delayMs), TimeUnit.MILLISECONDS);
       return () -> future.cancel(false);
     } catch (RejectedExecutionException stopped) {
-      // The node is going down; nothing that would have run later matters to it.
+      // The node is shutting down, so later tasks no longer matter.
       return () -> {};
     }
   }
@@ -173,11 +173,11 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     try {
       background.execute(task);
     } catch (RejectedExecutionException stopped) {
-      // As above.
+      // The node is shutting down.
     }
   }
 
-  /** Stops timers and background work. Other threads are not touched. */
+  /** Stops timers and background work. Spawned threads are not affected. */
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {

@@ -1,6 +1,6 @@
 /**
- * Threads, clocks and timers as the engine sees them. Depends on nothing; whatever else the engine does goes through
- * {@link io.raftoral.workflow.engine.runtime.EngineRuntime}.
+ * The engine's abstraction of threads, clocks and timers. This package does not depend on the rest of the engine,
+ * which accesses all three through {@link io.raftoral.workflow.engine.runtime.EngineRuntime}.
  */
 @NullMarked
 package io.raftoral.workflow.engine.runtime;
