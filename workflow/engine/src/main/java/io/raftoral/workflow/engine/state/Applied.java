@@ -10,15 +10,15 @@ import io.raftoral.workflow.wire.Result;
 import java.util.List;
 
 /**
- * What applying a command did, for this node to act on. The state is the same on every replica; what follows from it
- * is not, since one replica has the thread that proposed the command.
+ * An event that reports the result of applying a command, for the local node to act on. The state is the same on every
+ * replica, but the reaction is not: only one replica has the thread that proposed the command.
  */
 public sealed interface Applied {
 
   /**
-   * A start was applied: it made a run, or found one.
+   * A start created a run or found an existing one.
    *
-   * @param waits whether one that it made waits in a queue: it needs threads when it is woken
+   * @param waits whether the new run waits in a queue; it then needs no threads until it is woken
    */
   record Started(RunInfo info, boolean created, long term, boolean waits) implements Applied {
     Started(RunInfo info, boolean created, long term) {
@@ -26,86 +26,90 @@ public sealed interface Applied {
     }
   }
 
-  /** Outcomes were accepted. {@code head} is where the branch stands after them. */
+  /** Outcomes were appended to a journal. {@code head} is the branch's head after them. */
   record Advanced(RunInfo info, BranchPath branch, Author author, List<JournalEntry> entries, BranchHead head)
       implements Applied {}
 
   /** An intent was accepted. */
   record IntentHeld(RunInfo info, BranchPath branch, Author author, long position) implements Applied {}
 
-  /** A checkpoint or intent changed nothing. {@code position} is the first that it spoke of. */
+  /** A checkpoint or intent was rejected and changed nothing. {@code position} is its first position. */
   record Rejected(long run, BranchPath branch, Author author, long position, Reason reason) implements Applied {}
 
-  /** An effect in flight has reported progress. */
+  /** An in-flight side effect reported progress. */
   record Reported(long run, BranchPath branch, long atMs) implements Applied {}
 
-  /** A child of an open run has ended. */
+  /** A child of an open run ended. */
   record ChildOver(RunInfo parent, String child) implements Applied {}
 
-  /** Something else of an open run has changed: a signal came, or a request to end it. */
+  /** An open run was sent a signal or a cancellation request. */
   record Changed(RunInfo info, RunHead.Asks asks) implements Applied {}
 
-  /** A client's request for a run or a schedule was applied, or could not be. */
+  /** A client request was applied or rejected. */
   record Requested(String workflowId, String requestId, Reception reception) implements Applied {}
 
-  /** Other processes act for some workflows from now on. */
+  /** The owner table changed. */
   record Owned(OwnerTable owners) implements Applied {}
 
-  /** These runs are over, and will probably be removed next. */
+  /** These finished runs will probably be removed next. */
   record Expiring(List<Command.Ref> runs) implements Applied {}
 
-  /** These runs were removed, by their numbers. */
+  /** The runs with these numbers were removed. */
   record Removed(List<Long> runs) implements Applied {}
 
-  /** A node has said what it can run. */
+  /** A node announced the workflow types that it can execute. */
   record Announced(Command.NodeTypes node) implements Applied {}
 
-  /** The group has this {@link Format} from now on. */
+  /** The group's {@link Format} was raised. */
   record Raised(int format) implements Applied {}
 
   /**
-   * A schedule has changed.
+   * A schedule was created, changed or deleted.
    *
-   * @param zone of its times; empty if they are of none
-   * @param failing whether its last runs have failed
+   * @param zone its time zone; empty if it has none
+   * @param failing whether its latest runs failed
    * @param missingQueue the name of its queue if that does not exist, otherwise empty
    */
   record Rescheduled(String id, String zone, boolean failing, String missingQueue) implements Applied {}
 
-  /** At this time a queue may let runs begin, though nothing else happens; never if it is {@code Long.MAX_VALUE}. */
+  /** A queue may be able to dispatch at {@code dueMs} without any other event; {@code Long.MAX_VALUE} means never. */
   record QueueDue(String queue, long dueMs) implements Applied {}
 
   /**
-   * A process has places of queues, or waits for some.
+   * The heartbeat state of a process that holds or has requested permits.
    *
-   * @param seenMs when it was heard
-   * @param keptMs how long it may say nothing; for ever if it has no places any more
-   * @param unusedMs when it loses those that it may not use yet, unless it is heard before; never if it has none
+   * @param seenMs the time of its last heartbeat
+   * @param keptMs its heartbeat timeout; infinite if it has no permits left
+   * @param unusedMs when the permits that it may not use yet are revoked, unless a heartbeat arrives first; never if
+   *     it has none
    */
   record HolderSeen(Holder holder, long seenMs, long keptMs, long unusedMs) implements Applied {
-    /** How long a place is kept that its process may not use yet. */
+    /** How long a process retains a permit that it may not use until its next heartbeat. */
     static final long UNUSED_MS = 2_000;
 
     static HolderSeen of(Holder holder, long seenMs, long keptMs, long doubtedMs) {
       return new HolderSeen(holder, seenMs, keptMs, doubtedMs == LiveQueue.NEVER ? LiveQueue.NEVER : doubtedMs + UNUSED_MS);
     }
 
-    /** When it loses places next, unless it is heard before. */
+    /** Returns when the process next loses permits, unless a heartbeat arrives first. */
     public long dueMs() {
       return unusedMs != LiveQueue.NEVER || keptMs == LiveQueue.NEVER ? unusedMs : seenMs + keptMs;
     }
 
-    /** The same for a new leader. Nobody could be heard while nobody led: each process has time for that from now on. */
+    /**
+     * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could be committed
+     * without a leader, so every process gets additional time.
+     */
     public long dueMs(long ledMs) {
       return Math.max(dueMs(), ledMs + (unusedMs == LiveQueue.NEVER ? keptMs / 2 : UNUSED_MS));
     }
   }
 
   /**
-   * A side effect has the place that its process has asked for, or the queue does not take it.
+   * A side effect's permit request was granted or rejected.
    *
-   * @param lending whether the process may pass it on
-   * @param heardFromMs it may be used once the process was heard at this time or later
+   * @param lending whether the process may reuse the permit for other effects
+   * @param heardFromMs the permit may be used once the process has a heartbeat at or after this time
    */
   record PlaceGiven(Holder holder, long number, boolean given, Lending lending, long heardFromMs) implements Applied {
     static PlaceGiven refused(Holder holder, long number) {
@@ -113,42 +117,45 @@ public sealed interface Applied {
     }
   }
 
-  /** From now on this holds for the places of a queue that were lent. */
+  /** The reuse policy for a queue's cached permits changed. */
   record LendingChanged(String queue, Lending lending) implements Applied {}
 
   /**
-   * The process has said nothing for too long, and has lost places and turns.
+   * A process lost permits and queue positions because its heartbeat timed out.
    *
-   * @param numbers which ones; none if the group knows of no place of the process
+   * @param numbers the affected requests; empty if the group has no record of any permit of the process
    */
   record PlacesLost(Holder holder, List<Long> numbers) implements Applied {}
 
-  /** A run that has just {@linkplain Rested fallen asleep} keeps the turns of these questions, which are the process's no more. */
+  /**
+   * A run that was just {@linkplain Rested put to sleep} keeps the queue positions of these permit requests, which no
+   * longer belong to the process.
+   */
   record TurnsKept(long run, Holder holder, List<Long> numbers) implements Applied {}
 
-  /** An update has its answer. */
+  /** A run responded to an update. */
   record Answered(RunInfo info, String requestId, Result answer) implements Applied {}
 
-  /** What became of a request. */
+  /** The result of applying a client request. */
   enum Reception {
     ACCEPTED,
-    /** It was applied before. */
+    /** The request is a retry of one that was already applied. */
     KNOWN,
-    /** Its id was used for something else. */
+    /** The request ID was already used for a different request. */
     REUSED,
-    /** Nothing has this id. */
+    /** No run has this workflow ID. */
     NO_RUN,
-    /** The run has ended, or was sent a signal, since somebody decided what to do with it. */
+    /** The run ended or was sent a signal after the command was prepared. */
     MOVED_ON,
     NO_SCHEDULE,
-    /** Another schedule has this id. */
+    /** A different schedule has this ID. */
     SCHEDULE_TAKEN,
-    /** Somebody has changed or deleted the schedule, or started a run of it, since the asker looked at it. */
+    /** The schedule was changed or deleted, or started a run, after the caller read it. */
     SCHEDULE_CHANGED,
     TOO_MANY_SCHEDULES,
-    /** A restart or a new start has taken the place of the run that was meant. */
+    /** A restart or a new start has replaced the target run. */
     REPLACED,
-    /** The run is over. */
+    /** The run has ended. */
     ENDED,
     /** The run cannot be deleted, because it has not finished. */
     STILL_OPEN,
@@ -156,52 +163,52 @@ public sealed interface Applied {
     AWAITED,
     /** The run cannot be deleted, because the latest run of its ID finds its children through it. */
     HOLDS_CHILDREN,
-    /** Too many signals wait in the run's inbox. */
+    /** The run's inbox is full. */
     FULL,
     NO_QUEUE,
-    /** A run was to wait in a queue that is not there. */
+    /** The queue named by a start or a schedule does not exist. */
     QUEUE_GONE,
-    /** Somebody has created, changed or deleted the queue since the asker looked at it. */
+    /** The queue was created, changed or deleted after the caller read it. */
     QUEUE_CHANGED,
     TOO_MANY_QUEUES,
-    /** Too many runs wait in the queue. */
+    /** The queue has reached its limit of waiting runs. */
     QUEUE_FULL,
-    /** The queue takes no more runs. */
+    /** The queue is draining and accepts no new runs. */
     QUEUE_DRAINS,
-    /** The queue cannot be deleted, as runs wait there. */
+    /** The queue cannot be deleted, because runs are waiting in it. */
     QUEUE_HOLDS_RUNS,
-    /** Another run waits under the same deduplication key. */
+    /** Another waiting run has the same deduplication key. */
     DUPLICATE
   }
 
   /**
-   * The run is over. Follows the {@link Advanced} that ended it.
+   * A run ended. If a checkpoint ended it, this event follows that {@link Advanced}.
    *
-   * @param term of the entry that did
+   * @param term the term of the entry that ended the run
    * @param tookMs how long the run was open, on the group's clock
-   * @param release of the service whose code has ended it; empty if none has, or if it is not known
+   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
    */
   record Ended(RunInfo info, RunStatus status, Result result, long term, long tookMs, String release) implements Applied {}
 
-  /** No node needs a thread for the run any more, until {@code wakeMs} or until something is applied to it. */
+  /** A run went to sleep: it needs no threads until {@code wakeMs} or until a command changes it. */
   record Rested(RunInfo info, long wakeMs) implements Applied {}
 
-  /** A run that slept needs threads again; it stands at {@code head}. Precedes what has woken it. */
+  /** A sleeping run was woken and needs threads again. Precedes the event that woke it. */
   record Woken(RunInfo info, RunHead head) implements Applied {}
 
-  /** Which rule a command broke. */
+  /** Why a checkpoint or intent was rejected. */
   enum Reason {
-    /** It was computed in another term than that of its entry, or by a process that does not act for the run any more. */
+    /** The command was computed in a term other than its entry's, or by a process that no longer owns the run. */
     FENCE,
-    /** It does not continue the journal. */
+    /** The command does not continue the journal. */
     CHAIN,
     /** Another incarnation holds the intent. */
     INTENT_HELD,
-    /** The run is over, or never was. */
+    /** The run has ended, does not exist, or is still waiting in a queue. */
     NOT_OPEN,
-    /** It receives a signal that does not wait. */
+    /** An outcome receives a signal that is not in the inbox. */
     NO_SIGNAL,
-    /** Something follows the end, or there is nothing in it. */
+    /** The command has no outcomes, or has a final outcome in the wrong position or branch. */
     MALFORMED
   }
 }

@@ -20,15 +20,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine proper: state + entry → state + what follows from it. The same entries give the same state on
- * every node; no clock, no configuration of one node and no thread has a say.
+ * The replicated state machine: applies committed entries to the state and returns the resulting events. The same
+ * entries produce the same state on every node, independent of clocks, node configuration and thread scheduling.
  *
- * <p>Three of the protocol's rules are kept here: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and the
- * replicated half of At most once, {@linkplain #intentFree one intent a position}. A command that breaks one changes
- * nothing, and is reported.
+ * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and the replicated half
+ * of At most once, {@linkplain #intentFree one intent per position}. A command that violates a rule changes nothing
+ * and is reported as rejected.
  *
- * <p>Entries are written in batches, each with the applied index in it. Confined to the apply thread, but for what an
- * {@link OpenBatch} has others write.
+ * <p>Changes are written in batches, each of which includes the applied index. The class is confined to the apply
+ * thread, except that {@link OpenBatch} lets other threads write the pending batch.
  */
 public final class Applier {
   private final KeyLayout keys;
@@ -41,10 +41,10 @@ public final class Applier {
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
 
-  /** The runs that the last entries have changed. */
+  /** The runs that the most recently applied entries changed. */
   private List<OpenRun> revised = List.of();
 
-  /** Opens what {@code store} has of a group. */
+  /** Loads a group's state from {@code store}. */
   public Applier(KeyLayout keys, StateStore store) {
     this.keys = keys;
     writer = new StateWriter(keys, store, ids);
@@ -61,64 +61,67 @@ public final class Applier {
     roster = writer.roster();
   }
 
-  /** Replaces whatever the store holds of the group, atomically and durably, and reads it again. */
+  /** Replaces the group's state atomically and durably with a staged snapshot, and reloads it. */
   public void restore(StateImage.Staging staging) {
     ids.clear();
     staging.install();
     load();
   }
 
-  /** An empty state has this configuration; it is written together with the first entry. */
+  /** Sets the initial membership of an empty state. It is written together with the first entry. */
   public void founded(ConfState members) {
     if (applied().index() != 0) {
-      throw new IllegalStateException("a state at " + applied() + " cannot be founded again");
+      throw new IllegalStateException("the state has applied " + applied() + " and cannot be bootstrapped");
     }
     writer.meta = writer.meta.applied(new SnapshotMetadata(0, 0, members));
   }
 
-  /** Reads of what was applied, for any thread; {@code current} is the store, or {@linkplain OpenBatch#store stands for it}. */
+  /**
+   * Returns a reader of the applied state for any thread. {@code current} is the store or its
+   * {@linkplain OpenBatch#store up-to-date view}.
+   */
   public StateReader reader(StateStore current) {
     return new StateReader(keys, current, ids);
   }
 
-  /** What is true of the state as a whole. */
+  /** Returns the group-wide metadata. */
   public Meta meta() {
     return writer.meta;
   }
 
-  /** How many runs wait in queues: they are open, and asleep. */
+  /** Returns the number of runs waiting in queues. They also count as open and sleeping. */
   public long waitingRuns() {
     return queues.waitingRuns();
   }
 
-  /** Which prefix of the log the state contains. */
+  /** Returns the index, term and membership of the last applied entry. */
   public SnapshotMetadata applied() {
     return writer.meta.applied();
   }
 
-  /** Whether the last batch has changed who is a member, what members have announced, or the format. */
+  /** Whether the last batch changed the membership, the roster, a member's announced types or the format. */
   public boolean hasChangedGroup() {
     return groupChanged;
   }
 
-  /** The nodes' names and addresses. */
+  /** Returns the nodes' names and addresses. */
   public Roster roster() {
     return roster;
   }
 
-  /** Who acts for which workflows. */
+  /** Returns the current owner table. */
   public OwnerTable owners() {
     return writer.owners;
   }
 
-  /** Hears of runs that were changed. */
+  /** Receives the new revisions of changed runs. */
   @FunctionalInterface
   public interface Revisions {
-    /** The run with this number has this revision now. */
+    /** Reports a run's new revision. */
     void revised(long run, long revision);
   }
 
-  /** Tells of the runs that the last entries have changed and not ended. */
+  /** Reports the open runs that the most recently applied entries changed. */
   public void revisions(Revisions told) {
     for (OpenRun run : revised) {
       if (!run.ended()) {
@@ -128,10 +131,10 @@ public final class Applier {
   }
 
   /**
-   * Applies entries, and writes what they have changed.
+   * Applies entries and writes their changes to the store.
    *
-   * @return what follows, in the order of the log
-   * @throws UnknownCommandException if one is of a kind or version that this release does not know; the node must stop
+   * @return the resulting events, in log order
+   * @throws UnknownCommandException if this release does not know a command's kind or version; the node must stop
    */
   public List<Applied> apply(List<Committed> entries) {
     List<Applied> events = gather(entries);
@@ -139,7 +142,7 @@ public final class Applier {
     return events;
   }
 
-  /** Applies entries as a further part of the batch that is {@linkplain #write written} next. */
+  /** Applies entries to the pending batch without {@linkplain #write writing} it. */
   List<Applied> gather(List<Committed> entries) {
     List<Applied> events = new ArrayList<>();
     writer.events = events;
@@ -148,7 +151,7 @@ public final class Applier {
     for (Committed entry : entries) {
       if (entry.index() != applied.index() + 1) {
         throw new IllegalStateException(
-            "entry " + entry.index() + " was handed over to a state that has applied " + applied.index());
+            "cannot apply entry " + entry.index() + " out of order: the last applied index is " + applied.index());
       }
       writer.entryTerm = entry.term();
       ConfState members = applied.confState();
@@ -168,7 +171,7 @@ public final class Applier {
     return events;
   }
 
-  /** Whether the batch has changed so much that it is to be written. */
+  /** Whether the pending batch is large enough to be written. */
   boolean hasGatheredMuch() {
     return writer.hasMuch();
   }
@@ -233,18 +236,21 @@ public final class Applier {
     settle();
   }
 
-  /** What follows from the runs that a command has ended. Nothing of it may be left to the next one: it is not stored. */
+  /**
+   * Updates queues and schedules for the runs that a command ended. This must finish before the next command, because
+   * the pending work is not stored.
+   */
   private void settle() {
     queues.commandEnds();
     queues.settle();
-    // A purge ends runs of schedules, and these start others into queues.
+    // Purging a queue ends scheduled runs, and their schedules may then enqueue further runs.
     for (List<RunInfo> ended = writer.takeEndedOfSchedules(); !ended.isEmpty(); ended = writer.takeEndedOfSchedules()) {
       schedules.ended(ended);
       queues.settle();
     }
   }
 
-  // ------------------------------------------------------------------------------------------- the group
+  // ----------------------------------------------------------------------------------------- group commands
 
   private void announce(Command.Announce a) {
     groupChanged = true;
@@ -286,7 +292,7 @@ public final class Applier {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- the runs
+  // ------------------------------------------------------------------------------------------- run commands
 
   private void checkpoint(Command.Checkpoint c) {
     OpenRun run = writer.open(c.slot(), c.run());
@@ -332,7 +338,10 @@ public final class Applier {
     writer.events.add(new Applied.Rejected(run, branch, author, position, reason));
   }
 
-  /** Whether outcomes change nothing of a run's head but what {@link Stored#after} finds in the journal. */
+  /**
+   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link Stored#after} can derive all
+   * of its changes from the journal.
+   */
   private static boolean isStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
     if (!branch.equals(BranchPath.MAIN) || run.asleep()) {
       return false;
@@ -351,7 +360,7 @@ public final class Applier {
     return true;
   }
 
-  /** What an accepted outcome changes beside the journal. */
+  /** Applies the changes that an accepted outcome makes outside the journal. */
   private void consequences(OpenRun run, Command.Checkpoint c, long position, Outcome outcome) {
     switch (outcome) {
       case Outcome.Assigned assigned -> run.assigned(assigned, c.branch(), position);
@@ -395,7 +404,10 @@ public final class Applier {
     writer.events.add(new Applied.IntentHeld(run.info, i.branch(), i.author(), i.position()));
   }
 
-  /** Taken while the attempt has no outcome, from the activation that runs it. The journal knows nothing of it. */
+  /**
+   * Stores an effect's progress outside the journal, if it comes from the current epoch and the attempt has no outcome
+   * yet.
+   */
   private void progress(Command.Progress p) {
     OpenRun run = writer.open(p.slot(), p.run());
     if (run != null
@@ -411,7 +423,7 @@ public final class Applier {
     int slot = KeyLayout.slot(d.workflowId());
     boolean known = writer.info(slot, d.run()) != null;
     if (known) {
-      // Not straight into the batch: the run may be finished, and deleting it must see this key.
+      // Do not write directly to the batch: the run may be finished, and its deletion must see this key.
       writer.put(
           keys.divergence(slot, d.run(), d.divergence().node()), WireCodec.encode(d.divergence()).toByteArray());
     }
@@ -421,8 +433,8 @@ public final class Applier {
   }
 
   /**
-   * Lets a run sleep that was seen waiting, unless something was applied to it since: then its thread has something to
-   * look at. A run may be told to rest again, as the node that tells it may not know yet that it does.
+   * Puts a waiting run to sleep, unless it has changed since it was seen waiting; its threads must then process that
+   * change. The command may be repeated, because the proposer may not know yet that the run is sleeping.
    */
   private void rest(Command.Rest r) {
     OpenRun run = writer.open(r.slot(), r.run());
@@ -432,7 +444,7 @@ public final class Applier {
         && r.revision() == run.revision()
         && queues.places().sleeps(run, r.holder(), r.places())) {
       writer.rest(run, r.wakeMs(), r.activities());
-      // An effect's turn may come at any moment.
+      // A run with a pending permit request may be woken at any moment, so it keeps its own permit.
       if (r.places().isEmpty()) {
         queues.rests(run.info, r.wakeMs(), r.activities());
       } else {
@@ -441,9 +453,12 @@ public final class Applier {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- the rules
+  // ----------------------------------------------------------------------------------------- protocol rules
 
-  /** On whose behalf commands for a run count: that of their entry's leader, or of the run's owner. */
+  /**
+   * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term without an owner
+   * table.
+   */
   private long epoch(OpenRun run) {
     return writer.owners.inForce() ? writer.owners.epoch(run.info.ownerSlot()) : writer.entryTerm;
   }
@@ -463,30 +478,33 @@ public final class Applier {
   }
 
   /**
-   * Rule <b>Fence</b>: a command is accepted only in an entry of the very term in which it was computed. Looking at
-   * entry terms alone would reject nothing, since they never decrease along a log; queues and re-elections put old
-   * commands into new entries. Where workflows have {@link OwnerTable}, the epoch of the run's slot at this place of the log stands for
-   * the term: what its owner computes counts, whoever leads.
+   * Rule <b>Fence</b>: a command is accepted only in an entry of the term in which it was computed. Comparing entry
+   * terms alone would reject nothing, because they never decrease along a log, while queues and re-elections can put
+   * old commands into new entries. With an {@link OwnerTable}, the epoch of the run's slot at this log index replaces
+   * the term, so the owner's commands are accepted under any leader.
    */
   static boolean fence(Author author, long epoch) {
     return author.epoch() == epoch;
   }
 
   /**
-   * Rule <b>Chain</b>: a command fills the next empty position of its branch, and continues what its author knows:
-   * either all before it was read from the journal, or the outcome before it is the author's own. The first write
-   * wins.
+   * Rule <b>Chain</b>: a command must fill the next empty position of its branch and continue the history that its
+   * author knows. Either the author read all earlier positions from the journal, or it wrote the previous outcome
+   * itself. The first write wins.
    */
   static boolean chain(BranchHead head, Author author, long base, long position) {
     return position == head.next() && (base == position - 1 || author.equals(head.lastAuthor()));
   }
 
-  /** Rule <b>At most once</b>, replicated half: a position has one intent, and its holder never changes. */
+  /** Rule <b>At most once</b>, replicated half: a position has at most one intent, whose holder never changes. */
   static boolean intentFree(BranchHead head) {
     return head.intent() == null;
   }
 
-  /** There is something in it, an end only at the end, and no signal is received that does not wait. */
+  /**
+   * Checks that there is at least one outcome, that an end comes last and in the right branch, and that every received
+   * signal is in the inbox. Returns the violation, or null.
+   */
   private Applied.@Nullable Reason inspect(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
     if (outcomes.isEmpty()) {
       return Applied.Reason.MALFORMED;
@@ -507,16 +525,16 @@ public final class Applier {
   }
 
   /**
-   * What is true of a group's state as a whole. Written in the same batch as what it speaks of.
+   * The group-wide metadata, written in the same batch as the changes that it describes.
    *
    * @param format the group's {@link Format}
-   * @param applied the prefix of the log that the state contains
-   * @param clockMs the group's clock: the latest time that any applied command carried. Never goes backwards
-   * @param nextRun the number that the next run gets
-   * @param openRuns how many runs have not ended
-   * @param endedRuns how many have, and are kept
-   * @param asleepRuns how many of the open runs have no thread anywhere
-   * @param clusterId tells the cluster from others of its name; empty in the first format
+   * @param applied the last log entry that the state contains
+   * @param clockMs the group's clock: the latest time in any applied command. Never decreases
+   * @param nextRun the number of the next run
+   * @param openRuns the number of runs that have not ended
+   * @param endedRuns the number of finished runs that are retained
+   * @param asleepRuns the number of open runs that are sleeping
+   * @param clusterId distinguishes the cluster from others with the same name; empty in format 1
    */
   public record Meta(
       int format, SnapshotMetadata applied, long clockMs, long nextRun, long openRuns, long endedRuns, long asleepRuns,
@@ -527,34 +545,34 @@ public final class Applier {
       return new Meta(format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
     }
 
-    /** Clocks of leaders may go backwards, or differ: the group's does not. */
+    /** Advances the group's clock, which stays monotonic even if leaders' clocks differ or go backwards. */
     Meta clock(long timeMs) {
       return timeMs <= clockMs
           ? this
           : new Meta(format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
     }
 
-    /** A run has begun, and has taken the next number. */
+    /** Counts a new open run, which takes the next run number. */
     Meta begun() {
       return new Meta(format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
     }
 
-    /** There are so many runs more. */
+    /** Adds these differences to the run counts. */
     Meta more(long open, long ended, long asleep) {
       return new Meta(
           format, applied, clockMs, nextRun, openRuns + open, endedRuns + ended, asleepRuns + asleep, clusterId);
     }
 
-    /** With a newer format, and with an id for a cluster that has none. */
+    /** Raises the format, and sets the cluster ID if there is none yet. */
     Meta raised(int higher, String id) {
       return new Meta(
           higher, applied, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId.isEmpty() ? id : clusterId);
     }
 
     /**
-     * The state of a cluster that is made of this one's backup.
+     * Returns the metadata for a cluster that is restored from a backup of this state.
      *
-     * @param otherId takes the place of this cluster's id, if it has one; null if that stays
+     * @param otherId replaces the cluster ID, if there is one; null to keep it
      */
     Meta founding(ConfState members, @Nullable String otherId) {
       return new Meta(

@@ -6,21 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The path of a branch within its run: which children were forked, at which position of their parents. The main branch
- * has the empty path. A path does not depend on how threads are scheduled.
+ * Identifies a branch within its run by the forks that lead to it. The main branch has the empty path. A path does not
+ * depend on thread scheduling.
  */
 public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
-  /** The branch in which a run begins. */
+  /** The branch in which a run starts. */
   public static final BranchPath MAIN = new BranchPath(List.of());
 
-  /** How deep branches may nest. */
+  /** The maximum nesting depth of branches. */
   public static final int MAX_DEPTH = 127;
 
   /**
    * One step of a path.
    *
-   * @param position of the parent's journal at which the children were forked
-   * @param child which of them, from 0
+   * @param position the position of the fork in the parent's journal
+   * @param child the index of the forked branch, starting at 0
    */
   public record Fork(int position, int child) {}
 
@@ -32,14 +32,14 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     }
   }
 
-  /** The branch that is forked in this one. */
+  /** Returns the path of a branch that this one forks. */
   public BranchPath child(long position, int child) {
     List<Fork> longer = new ArrayList<>(path);
     longer.add(new Fork(Math.toIntExact(position), child));
     return new BranchPath(longer);
   }
 
-  /** For people and keys: empty for the main branch, otherwise {@code position.child.} for each step. */
+  /** Returns the string form: empty for the main branch, otherwise {@code position.child.} for each step. */
   public String label() {
     StringBuilder label = new StringBuilder();
     for (Fork fork : path) {
@@ -48,7 +48,7 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     return label.toString();
   }
 
-  /** The opposite of {@link #label}. */
+  /** Parses the result of {@link #label}. */
   public static BranchPath ofLabel(String label) {
     List<Fork> path = new ArrayList<>();
     String[] numbers = label.split("\\.", -1);
@@ -58,7 +58,7 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     return new BranchPath(path);
   }
 
-  /** The bytes by which commands and keys name the branch; none for the main one. */
+  /** Returns the binary form used in commands and keys; empty for the main branch. */
   byte[] encoded() {
     ByteBuffer buffer = ByteBuffer.allocate(Integer.BYTES * 2 * path.size());
     for (Fork fork : path) {
@@ -67,7 +67,7 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     return buffer.array();
   }
 
-  /** The opposite of {@link #encoded}. */
+  /** Decodes the result of {@link #encoded}. */
   static BranchPath decode(byte[] encoded) {
     if (encoded.length == 0) {
       return MAIN;

@@ -18,18 +18,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the log replicates. */
+/** A command that is replicated through the Raft log and executed by the {@link Applier}. */
 public sealed interface Command {
-  /** In place of a run's number: whichever its id stands for. */
+  /** A run number that matches the current run of the workflow ID. */
   long ANY_RUN = 0;
 
-  /** The proposer's wall clock. */
+  /** The proposer's wall-clock time. */
   long timeMs();
 
   /**
-   * Creates the run of an id, unless there is one.
+   * Starts a run, unless the workflow ID already has one.
    *
-   * @param delayMs how long it waits before its code begins; 0 in groups of older formats than the third
+   * @param delayMs the delay before the workflow code starts; 0 before format 3
    */
   record Start(
       long timeMs,
@@ -41,31 +41,31 @@ public sealed interface Command {
       Map<String, String> headers,
       long delayMs)
       implements Command {
-    /** A run that begins at once. */
+    /** Creates a start without a delay. */
     public Start(
         long timeMs, String workflowId, String type, int version, byte[] input, long timeoutMs, Map<String, String> headers) {
       this(timeMs, workflowId, type, version, input, timeoutMs, headers, 0);
     }
 
-    /** A run without headers that may take as long as it does. */
+    /** Creates a start without a delay, a timeout or headers. */
     public Start(long timeMs, String workflowId, String type, int version, byte[] input) {
       this(timeMs, workflowId, type, version, input, RunInfo.Origin.NO_DEADLINE, Map.of());
     }
   }
 
   /**
-   * Creates the run of an id, also where one has ended that gives way to it, and hands it a signal.
+   * Starts a run with options: an ID reuse policy that may replace a finished run, an initial signal, and a queue.
    *
-   * @param requestId applied once
-   * @param signal its name; empty for none
-   * @param value JSON; must not be changed
-   * @param strict as of a {@link Signal}
-   * @param queue where the run waits for its turn; null if it begins at once, as in all groups of older formats than the third
+   * @param requestId deduplicates retries
+   * @param signal the signal's name; empty for none
+   * @param value the signal's value as JSON; must not be modified
+   * @param strict see {@link Signal}
+   * @param queue the queue in which the run waits; null if it starts immediately, and always before format 3
    */
   record StartAgain(
       Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue)
       implements Command {
-    /** With a signal whose fields nobody checks, for a run that begins at once. */
+    /** Creates a start without a queue, with a signal that is not strict. */
     public StartAgain(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
       this(start, requestId, reuse, signal, value, false, null);
     }
@@ -77,14 +77,15 @@ public sealed interface Command {
   }
 
   /**
-   * Hands a value to the run that an id stands for.
+   * Delivers a signal or an update to the current run of a workflow ID.
    *
-   * @param requestId applied once
-   * @param value JSON; must not be changed
-   * @param update whether a client waits for what the run makes of it
-   * @param run the one that is meant: nothing happens if a restart or a new start has taken its place; {@link #ANY_RUN} for any
-   * @param strict whether the run ignores a value that has a field which its type does not have
-   * @param by who asks; empty if that is not to be kept
+   * @param requestId deduplicates retries
+   * @param value JSON; must not be modified
+   * @param update whether a client waits for the run's response
+   * @param run the target run, or {@link #ANY_RUN}; the command has no effect if a restart or a new start has replaced
+   *     that run
+   * @param strict whether the run ignores a value with a field that its type does not declare
+   * @param by the requester; empty if it is not to be recorded
    */
   record Signal(
       long timeMs,
@@ -97,43 +98,44 @@ public sealed interface Command {
       boolean strict,
       String by)
       implements Command {
-    /** For whichever run the id stands for. */
+    /** Creates a signal for the current run of the ID. */
     public Signal(long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update) {
       this(timeMs, workflowId, requestId, name, value, update, ANY_RUN, false, "");
     }
   }
 
   /**
-   * Asks a run to end, or ends it.
+   * Requests the cancellation of a run, or terminates it.
    *
-   * @param run the one that is meant, as for a {@link Signal}
+   * @param run the target run; see {@link Signal}
    */
   record Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate, long run, String by)
       implements Command {
-    /** Of whichever run the id stands for. */
+    /** Creates a request for the current run of the ID. */
     public Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
       this(timeMs, workflowId, requestId, reason, terminate, ANY_RUN, "");
     }
   }
 
   /**
-   * Ends a run whose time is over, or asks it to end if it has something to {@code undo}.
+   * Times out a run that has passed its deadline. If {@code undo} is set, the run is cancelled instead, so that it can
+   * compensate.
    *
-   * @param epoch on whose behalf that was found out, as {@link Author#epoch}: another owner's threads may have begun something that has to
-   *     be undone. 0 in groups of older formats
+   * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run may have started
+   *     work that needs compensation. 0 in older formats
    */
   record Expire(long timeMs, long run, int slot, boolean undo, long epoch) implements Command {}
 
   /**
-   * Hands slots of workflow ids to other processes.
+   * Assigns slots to processes.
    *
-   * @param from the version of the table that this was made from: a slot that has changed since stays as it is
-   * @param types that get slots of their own, if they have none
-   * @param marked replaces {@link OwnerTable#marked}; null leaves it as it is. Needs format 4
+   * @param from the table version on which the change is based; slots that have changed since then keep their owners
+   * @param types the types that get dedicated slots, if they have none yet
+   * @param marked replaces {@link OwnerTable#marked}; null leaves it unchanged. Needs format 4
    */
   record AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types, @Nullable BitSet marked)
       implements Command {
-    /** Hands slots to other processes, and gives types slots of their own. */
+    /** Creates a command that leaves the marked slots unchanged. */
     public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types) {
       this(timeMs, from, parts, types, null);
     }
@@ -143,56 +145,58 @@ public sealed interface Command {
       return new AssignSlots(timeMs, 0, List.of(), List.of(), marked);
     }
 
-    /** Hands slots to other processes. */
+    /** Creates a command that only assigns slots. */
     public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts) {
       this(timeMs, from, parts, List.of());
     }
 
     /**
-     * What one process gets.
+     * The slots that are assigned to one process.
      *
-     * @param slots not to be changed; all if it is empty
+     * @param slots empty means all slots; must not be modified
      */
     public record Part(BitSet slots, Holder to) {}
   }
 
   /**
-   * Outcomes of consecutive positions.
+   * Appends outcomes at consecutive positions of a branch's journal.
    *
    * @param base the last position that the thread read from the applied journal
-   * @param first position of the first outcome
-   * @param outcomes encoded, at least one
+   * @param first the position of the first outcome
+   * @param outcomes the encoded outcomes, at least one
    */
   record Checkpoint(
       long timeMs, long run, int slot, BranchPath branch, Author author, long base, long first, List<ByteString> outcomes)
       implements Command {}
 
   /**
-   * Every thread of a run waits for long: no node needs one until something is applied to the run, or it is woken.
+   * Puts a run to sleep because all of its branches are in long waits. No node needs threads for it until a command
+   * changes or wakes it.
    *
-   * @param term of the activation that has seen it wait
-   * @param revision of the run when it did: if something was applied to it since, the run does not sleep
-   * @param wakeMs when it is to be woken, {@link RunHead#NEVER} if it waits for no time
-   * @param activities what its branches wait for, some of them if there are many; none in a group of the first format
-   * @param holder the process that has seen it wait
-   * @param places for which its effects wait, as that process has numbered them: the run does not sleep unless all are still to come
+   * @param term the epoch under which the run was seen waiting
+   * @param revision the run's revision at that time; the run stays awake if it has changed since
+   * @param wakeMs when to wake the run; {@link RunHead#NEVER} if it is not waiting for a time
+   * @param activities what the branches are waiting for, truncated if there are many; empty in format 1
+   * @param holder the process that saw the run waiting
+   * @param places the numbers of that process's permit requests for the run's effects; the run stays awake unless all
+   *     are still pending
    */
   record Rest(
       long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities, Holder holder, List<Long> places)
       implements Command {
-    /** Of a run whose effects wait for no places. */
+    /** Creates the command for a run without pending permit requests. */
     public Rest(long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities) {
       this(timeMs, run, slot, term, revision, wakeMs, activities, Holder.NOBODY, List.of());
     }
 }
 
   /**
-   * Runs that are over are removed with all that belongs to them; their ids are free again.
+   * Removes finished runs with all their data, which frees their workflow IDs.
    *
-   * @param endedBeforeMs only those that were over before this, on the group's clock
-   * @param keepAwaited whether children stay whose parents are open; false in logs of older releases
-   * @param runs at most a slice of them, so that applying stays short
-   * @param next which ones will probably follow: nodes read them from the disk meanwhile, and not while they apply
+   * @param endedBeforeMs only runs that ended before this time on the group's clock are removed
+   * @param keepAwaited whether to keep children of open parents; false in logs of older releases
+   * @param runs a bounded batch, so that the command is applied quickly
+   * @param next the likely next batch, which nodes prefetch so that the applier does not wait for the disk
    */
   record Forget(long timeMs, long endedBeforeMs, boolean keepAwaited, List<Ref> runs, List<Ref> next)
       implements Command {}
@@ -200,26 +204,26 @@ public sealed interface Command {
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
   record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
 
-  /** Replaces the roster, if it still has the revision before that of {@code roster}. */
+  /** Replaces the roster, if {@code roster} has the revision that follows the current one. */
   record Enroll(long timeMs, Roster roster) implements Command {}
 
-  /** Where a run is. */
+  /** The number and slot of a run, which together locate its records in the store. */
   record Ref(long run, int slot) {}
 
-  /** A run that sleeps gets threads again. */
+  /** Wakes a sleeping run, so that it gets threads again. */
   record Wake(long timeMs, long run, int slot) implements Command {}
 
   /**
-   * Lets a workflow go on from a position of its journal, as a new run of the same id.
+   * Restarts a workflow from a journal position, as a new run with the same ID.
    *
-   * @param source number of the run before; nothing happens if it is not the newest any more
-   * @param version of the type that goes on
-   * @param parts what is taken over of its branches, the main one first
-   * @param signals what it has received later, or not yet
-   * @param sent how many signals the run before had been sent when it was read, {@link #OVER} if it had ended; if that
-   *     has changed, nothing happens
-   * @param input the input of the run before, re-encrypted; empty to keep it. Needs format 4
-   * @param startInput likewise for the first input of the id, if the run before continues another run
+   * @param source the number of the source run; the command has no effect if that is no longer the latest run
+   * @param version the type version of the new run
+   * @param parts the journal prefixes to copy, the main branch first
+   * @param signals the signals that the source run received after that position or has not received yet
+   * @param sent the source run's signal count when it was read, or {@link #OVER}; the command has no effect if this
+   *     has changed
+   * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
+   * @param startInput the same for the ID's first input, if the source run continues another run
    */
   record Restart(
       long timeMs,
@@ -234,7 +238,7 @@ public sealed interface Command {
       byte[] input,
       byte[] startInput)
       implements Command {
-    /** A restart of which is not kept who wanted it. */
+    /** Creates a restart that records no requester and keeps the inputs. */
     public Restart(
         long timeMs,
         String workflowId,
@@ -247,12 +251,12 @@ public sealed interface Command {
       this(timeMs, workflowId, source, version, parts, signals, sent, requestId, "", Outcome.Reencrypted.UNCHANGED, Outcome.Reencrypted.UNCHANGED);
     }
 
-    /** The run before had ended: no signals come any more. */
+    /** The signal count of a source run that had ended, and so accepts no more signals. */
     public static final long OVER = -1;
 
-    /** The first outcomes of a branch, encoded. */
+    /** A prefix of a branch's journal, as encoded outcomes. */
     public record Part(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
-      /** Outcomes that count as those of the restart itself. */
+      /** Creates a prefix whose outcomes get the time of the restart. */
       public Part(BranchPath branch, List<ByteString> outcomes) {
         this(branch, outcomes, List.of());
       }
@@ -260,26 +264,26 @@ public sealed interface Command {
   }
 
   /**
-   * An effect in flight has come so far.
+   * Records the progress of an in-flight side effect.
    *
-   * @param term in which it runs
-   * @param position of the attempt
-   * @param first position of its first attempt
-   * @param json must not be changed
+   * @param term the epoch under which the effect runs
+   * @param position the position of the current attempt
+   * @param first the position of the first attempt
+   * @param json must not be modified
    */
   record Progress(long timeMs, long run, int slot, BranchPath branch, long term, long position, long first, byte[] json)
       implements Command {}
 
-  /** A node's replica of a run did something else than was recorded: that is kept with the run, whether it is over or not. */
+  /** Records that a node's replica of a run diverged from the journal. The run may be open or finished. */
   record Diverged(long timeMs, String workflowId, long run, RunDivergence divergence, String requestId) implements Command {}
 
-  /** A node says what it can run. */
+  /** Announces the workflow types that a node can execute. */
   record Announce(long timeMs, NodeTypes node, String requestId) implements Command {}
 
   /**
-   * What a node has said that it can run.
+   * The workflow types that a node has announced.
    *
-   * @param node its id in the group
+   * @param node the node's ID in the group
    * @param types sorted by name and version
    */
   record NodeTypes(long node, String name, List<TypeVersion> types) {
@@ -288,7 +292,7 @@ public sealed interface Command {
       types = List.copyOf(types);
     }
 
-    /** The newest {@link Format} that the node knows. */
+    /** Returns the newest {@link Format} that the node supports. */
     public int format() {
       return types.stream()
           .filter(type -> type.type().equals(Format.TYPE))
@@ -299,38 +303,38 @@ public sealed interface Command {
   }
 
   /**
-   * From here on the log and the state may hold what a {@link Format} has brought. Never lowers it.
+   * Raises the group's {@link Format}, after which the log and the state may use its features. Never lowers it.
    *
-   * @param clusterId becomes that of the cluster, unless it has one
+   * @param clusterId becomes the cluster's ID, unless it already has one
    */
   record Raise(long timeMs, int format, String clusterId) implements Command {}
 
   /**
-   * Creates a schedule, unless there is one of its id.
+   * Creates or replaces a schedule.
    *
-   * @param replace whether another one of its id is changed; false in groups of older formats than the third
-   * @param seen only if it still has this revision; empty for any, and in groups of older formats than the third
+   * @param replace whether to replace an existing schedule with this ID; false before format 3
+   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
    */
   record CreateSchedule(long timeMs, Schedule schedule, String requestId, boolean replace, String seen) implements Command {
-    /** Changes no other schedule. */
+    /** Creates a command that does not replace an existing schedule. */
     public CreateSchedule(long timeMs, Schedule schedule, String requestId) {
       this(timeMs, schedule, requestId, false, "");
     }
   }
 
   /**
-   * Changes a schedule.
+   * Pauses, resumes, deletes or backfills a schedule.
    *
-   * @param nextMs of one that is resumed: when it is due, {@link Schedule#NEVER} if never
-   * @param timesMs for which runs are to be started
-   * @param version of the type that is started; 0 changes nothing
-   * @param seen only if it still has this revision; empty for any, and in groups of older formats than the third
+   * @param nextMs the next due time of a resumed schedule; {@link Schedule#NEVER} if there is none
+   * @param timesMs the times to backfill
+   * @param version the type version to start; 0 leaves it unchanged
+   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
    */
   record ChangeSchedule(
       long timeMs, String id, String requestId, ScheduleAction action, long nextMs, List<Long> timesMs, int version, String seen)
       implements Command {}
 
-  /** What happens to a schedule. */
+  /** The operation of a {@link ChangeSchedule}. */
   enum ScheduleAction {
     PAUSE,
     RESUME,
@@ -339,57 +343,60 @@ public sealed interface Command {
   }
 
   /**
-   * A schedule's time has come.
+   * Fires a schedule that is due.
    *
-   * @param nextMs for which time it waits next, {@link Schedule#NEVER} if for none
-   * @param passedMs the last time before that: {@code dueMs}, unless more were missed for too long
-   * @param leftOut how many were
+   * @param nextMs the next due time; {@link Schedule#NEVER} if there is none
+   * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further times were missed
+   *     beyond the catch-up window
+   * @param leftOut the number of those further missed times
    */
   record ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long leftOut)
       implements Command {
-    /** Of a schedule that has missed nothing more. */
+    /** Creates the command for a schedule without further missed times. */
     public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
       this(timeMs, id, dueMs, nextMs, version, dueMs, 0);
     }
   }
 
-  /** By the present rules of its zone, a schedule that waits for {@code dueMs} is to wait for another time. */
+  /**
+   * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time zone have changed.
+   */
   record RetimeSchedule(long timeMs, String id, long dueMs, long nextMs) implements Command {}
 
-  /** Creates a queue, or gives it other limits. */
+  /** Creates a queue or replaces its limits. */
   record PutQueue(long timeMs, Request.PutQueue wanted) implements Command {}
 
-  /** Changes a queue. */
+  /** Applies an operator's action to an existing queue. */
   record ChangeQueue(long timeMs, Request.ChangeQueue wanted) implements Command {}
 
-  /** Time has passed, and these queues may let runs begin. */
+  /** Advances the clock for queues that may now be able to dispatch. */
   record QueueDue(long timeMs, List<String> names) implements Command {}
 
   /**
-   * A process wants a place of a queue for a side effect that it is about to run.
+   * Requests a queue permit for a side effect that a process is about to run.
    *
-   * @param number counts what the process has asked for
-   * @param returned places that it {@linkplain ReturnPlace gives back} first
+   * @param number the process's sequence number for the request
+   * @param returned the permits to {@linkplain ReturnPlace release} first
    */
   record AskPlace(long timeMs, Holder holder, long number, QueueEntry entry, Ref run, String effect, List<Long> returned) implements Command {}
 
-  /** The bodies of effects have returned, or will not run. */
+  /** Releases the permits of side effects that have returned or will not run. */
   record ReturnPlace(long timeMs, Holder holder, List<Long> numbers) implements Command {}
 
   /**
-   * A process has passed a place that was lent to it from one of its effects to another, and this one has had it last. The same for a
-   * question that is not answered yet.
+   * Records which side effect last used a cached permit that a process passes between its effects. Also applies to a
+   * pending permit request.
    *
-   * @param passes how often that was done since the place was given
+   * @param passes how often the permit has been passed on since it was granted
    */
   record PassPlace(long timeMs, Holder holder, long number, Ref run, String effect, long passes) implements Command {}
 
-  /** A process that has places is there. */
+  /** The heartbeat of a process that holds permits. */
   record KeepPlaces(long timeMs, Holder holder) implements Command {}
 
-  /** Processes have said nothing for too long to keep their places. */
+  /** Revokes the permits of processes whose heartbeats have timed out. */
   record LosePlaces(long timeMs, List<Holder> holders) implements Command {}
 
-  /** An at-most-once effect is about to run. */
+  /** Records that an at-most-once effect is about to run. */
   record Intent(long timeMs, long run, int slot, BranchPath branch, Author author, long base, long position) implements Command {}
 }

@@ -17,18 +17,18 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Commands as they stand in the log.
+ * Encodes and decodes the commands in the Raft log.
  *
- * <p>Every command carries the oldest applier version that understands it. A node that is older stops with {@link
- * UnknownCommandException}; it never skips a command.
+ * <p>Every command carries the oldest applier version that understands it. An older node stops with
+ * {@link UnknownCommandException}; it never skips a command.
  */
 public final class CommandCodec {
-  /** The newest version of commands that this release applies. */
+  /** The newest command version that this release can apply. */
   static final int APPLIER_VERSION = 5;
 
   private CommandCodec() {}
 
-  /** The bytes of a command. */
+  /** Encodes a command for the log. */
   public static byte[] encode(Command command) {
     return switch (command) {
       case Command.Checkpoint checkpoint -> StepCodec.encode(version(command), checkpoint);
@@ -188,7 +188,7 @@ public final class CommandCodec {
     return builder.build();
   }
 
-  /** The oldest version that understands a command as it is written now. */
+  /** Returns the oldest applier version that understands the command with the fields that it uses. */
   private static int version(Command command) {
     return switch (command) {
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
@@ -228,9 +228,9 @@ public final class CommandCodec {
   }
 
   /**
-   * The opposite of {@link #encode}.
+   * Decodes the result of {@link #encode}.
    *
-   * @throws UnknownCommandException if this release cannot apply it
+   * @throws UnknownCommandException if this release cannot apply the command
    */
   static Command decode(byte[] bytes, int at, int length) {
     ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes, at, length);

@@ -6,38 +6,38 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads a message of {@code workflow.proto} whose fields come as {@link FieldsOut} writes them: in the order of their numbers. Who asks for
- * a field that is not next gets its empty value. If anything is left in the end, the message {@linkplain #isRead is not read}, and is for
- * protoc's classes.
+ * Reads a {@code workflow.proto} message whose fields are in field-number order, as {@link FieldsOut} writes them.
+ * Reading a field that is not next returns its default value. If input remains at the end, {@link #isRead} is false
+ * and the caller must fall back to the generated parser.
  */
 final class FieldsIn {
   private static final byte[] NO_BYTES = {};
 
   private final CodedInputStream in;
 
-  /** Of the next field; 0 at the end of a message. */
+  /** The tag of the next field; 0 at the end of a message. */
   private int tag;
 
   private boolean isOtherwise;
 
-  /** What is read shares these bytes, which are never changed. */
+  /** Creates a reader. Values may alias {@code bytes}, which must never be modified. */
   FieldsIn(ByteString bytes) throws IOException {
     in = bytes.newCodedInput();
     in.enableAliasing(true);
     tag = in.readTag();
   }
 
-  /** Whether a number is next, and is this field. */
+  /** Whether the next field is {@code field} and is a varint. */
   boolean hasNumber(int field) {
     return tag == (field << 3 | WireFormat.WIRETYPE_VARINT);
   }
 
-  /** The same for text, bytes or a message. */
+  /** Whether the next field is {@code field} and is a string, bytes or a message. */
   boolean has(int field) {
     return tag == (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
   }
 
-  /** A {@code uint64} or a {@code uint32}. */
+  /** Reads a {@code uint64} or a {@code uint32}. */
   long number(int field) throws IOException {
     if (!hasNumber(field)) {
       return 0;
@@ -47,7 +47,7 @@ final class FieldsIn {
     return value;
   }
 
-  /** A {@code sint64}. */
+  /** Reads a {@code sint64}. */
   long signed(int field) throws IOException {
     return CodedInputStream.decodeZigZag64(number(field));
   }
@@ -56,7 +56,7 @@ final class FieldsIn {
     return has(field) ? passed(in.readStringRequireUtf8()) : "";
   }
 
-  /** A copy. */
+  /** Reads a copy of a {@code bytes} field. */
   byte[] bytes(int field) throws IOException {
     return has(field) ? passed(in.readByteArray()) : NO_BYTES;
   }
@@ -70,7 +70,7 @@ final class FieldsIn {
     return value;
   }
 
-  /** The fields that follow are those of a message within this one, which has to be there. Returns what its {@link #end} takes. */
+  /** Enters a required nested message. Returns the token to pass to {@link #end}. */
   int begin(int field) throws IOException {
     isOtherwise |= !has(field);
     int outer = in.pushLimit(has(field) ? in.readRawVarint32() : 0);
@@ -84,7 +84,7 @@ final class FieldsIn {
     tag = isOtherwise ? 0 : in.readTag();
   }
 
-  /** Whether all was as the caller has expected it. */
+  /** Whether the whole message was read and had the expected layout. */
   boolean isRead() {
     return !isOtherwise && tag == 0;
   }

@@ -8,14 +8,15 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a message of {@code workflow.proto} byte for byte as protoc's classes do, without their objects. Its {@link Message} tells the
- * fields twice, in the order of their numbers: once to be counted and once to be written. As in proto3, empty ones are left out.
+ * Writes a {@code workflow.proto} message with the same bytes as the generated classes, without allocating their
+ * objects. The {@link Message} emits its fields twice in field-number order: once to compute the size and once to
+ * write them. As in proto3, default values are omitted.
  */
 final class FieldsOut {
-  /** How many messages may be within one. */
+  /** The maximum number of nested messages in one message. */
   private static final int MAX_NESTED = 4;
 
-  /** Tells the fields of a message. */
+  /** Emits the fields of a message. */
   interface Message {
     void tell(FieldsOut out) throws IOException;
   }
@@ -25,21 +26,21 @@ final class FieldsOut {
   private int nested;
   private int size;
 
-  /** Null while fields are counted. */
+  /** Null during the pass that computes the size. */
   private @Nullable CodedOutputStream out;
 
   private FieldsOut(Message message) {
     this.message = message;
   }
 
-  /** Counts a message, which is to be {@linkplain #write written} next. */
+  /** Computes the size of a message, which can then be {@linkplain #write written}. */
   static FieldsOut counted(Message message) {
     FieldsOut fields = new FieldsOut(message);
     fields.hear();
     return fields;
   }
 
-  /** The bytes of a message. */
+  /** Encodes a message into a new array. */
   static byte[] encode(Message message) {
     FieldsOut fields = counted(message);
     byte[] bytes = new byte[fields.size];
@@ -63,20 +64,20 @@ final class FieldsOut {
     try {
       message.tell(this);
     } catch (IOException e) {
-      throw new UncheckedIOException("a message has told more than was counted", e);
+      throw new UncheckedIOException("a message wrote more bytes than its computed size", e);
     }
   }
 
   // -------------------------------------------------------------------------------------------- fields
 
-  /** A {@code uint64}, or a {@code uint32} that is not negative. */
+  /** Writes a {@code uint64} or a non-negative {@code uint32}. */
   void number(int field, long value) throws IOException {
     if (value != 0) {
       element(field, value);
     }
   }
 
-  /** One of repeated numbers that are not packed. */
+  /** Writes one element of a repeated number field that is not packed. */
   void element(int field, long value) throws IOException {
     if (out == null) {
       size += CodedOutputStream.computeUInt64Size(field, value);
@@ -85,7 +86,7 @@ final class FieldsOut {
     }
   }
 
-  /** A {@code sint64}. */
+  /** Writes a {@code sint64}. */
   void signed(int field, long value) throws IOException {
     number(field, CodedOutputStream.encodeZigZag64(value));
   }
@@ -107,7 +108,7 @@ final class FieldsOut {
     }
   }
 
-  /** Bytes that are one of several kinds, and are written even if there are none. */
+  /** Writes a {@code bytes} field of a {@code oneof}, even if it is empty. */
   void chosen(int field, byte[] value) throws IOException {
     if (out == null) {
       size += CodedOutputStream.computeByteArraySize(field, value);
@@ -116,7 +117,7 @@ final class FieldsOut {
     }
   }
 
-  /** One of repeated bytes. */
+  /** Writes one element of a repeated {@code bytes} field. */
   void element(int field, ByteString value) throws IOException {
     if (out == null) {
       size += CodedOutputStream.computeBytesSize(field, value);
@@ -125,7 +126,7 @@ final class FieldsOut {
     }
   }
 
-  /** The fields that follow are those of a message within this one. Returns what its {@link #end} takes. */
+  /** Starts a nested message. Returns the token to pass to {@link #end}. */
   int begin(int field) throws IOException {
     int within = nested++;
     if (out == null) {

@@ -7,43 +7,42 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * Where everything is in the state store. All numbers big-endian.
+ * The layout of a group's keys in the state store. All numbers are big-endian.
  *
  * <pre>
  * group:8 slot:2 'I' workflow id                               the run's number:8
- * group:8 slot:2 'E' ended:8 run:8                             nothing: the run is over since then
- * group:8 slot:2 'O' run:8                                     nothing: the run is open and awake
+ * group:8 slot:2 'E' ended:8 run:8                             empty: index of finished runs
+ * group:8 slot:2 'O' run:8                                     empty: index of open runs that are awake
  * group:8 slot:2 'R' run:8 0                                   RunInfo
- * group:8 slot:2 'R' run:8 1                                   RunHead, but for the steps since
+ * group:8 slot:2 'R' run:8 1                                   RunHead, excluding later plain steps
  * group:8 slot:2 'R' run:8 2 variable's name                   VariableRef
  * group:8 slot:2 'R' run:8 3 depth:1 (fork:4 child:4)* last:8  JournalRecord
  * group:8 slot:2 'R' run:8 4 depth:1 (fork:4 child:4)*        BranchHead, of every branch but the main one
  * group:8 slot:2 'R' run:8 5 sequence:8                       InboxRecord
  * group:8 slot:2 'R' run:8 6 request id                       RequestRecord
- * group:8 slot:2 'R' run:8 7 child's slot:2 child's run:8     nothing: an open child
+ * group:8 slot:2 'R' run:8 7 child's slot:2 child's run:8     empty: index of open children
  * group:8 slot:2 'R' run:8 8 depth:1 (fork:4 child:4)*        ProgressRecord, of the branch's effect
- * group:8 slot:2 'R' run:8 9 node's name                      Divergence: what the node's replica did otherwise
- * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       nothing: a timer was set; in the first format alone
- * group:8 slot:2 'Z' wake:8 run:8                              nothing: the run is open and asleep
- * group:8 0xFFFF 'A'                                           Owners: who acts for which workflows
+ * group:8 slot:2 'R' run:8 9 node's name                      Divergence, of the node's replica
+ * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
+ * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
+ * group:8 0xFFFF 'A'                                           Owners: the owner table
  * group:8 0xFFFF 'C' schedule's id                             Schedule
- * group:8 0xFFFF 'D' due:8 schedule's id                       nothing: the schedule is due then
- * group:8 0xFFFF 'H' node:8 life:8                             PlaceHolder: a process that has asked for places of queues
- * group:8 0xFFFF 'J' node:8 life:8 number:8                    AskedPlace, on {@link RecordPage}s
+ * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
+ * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
+ * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
  * group:8 0xFFFF 'M'                                           Meta
- * group:8 0xFFFF 'N' node:8                                    Announce: what the node can run
+ * group:8 0xFFFF 'N' node:8                                    Announce: the node's workflow types
  * group:8 0xFFFF 'P'                                           Roster
  * group:8 0xFFFF 'Q' queue's name                              Queue
- * group:8 0xFFFF 'S' length:1 queue's name                     what belongs to the queue: see {@link QueueKeys}
+ * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
  * </pre>
  *
- * <p>The slot is a hash of the workflow id modulo {@value #SLOTS}. Everything of a workflow is in its slot, so that a
- * slot can move to another group as one key range; everything of a run is in one range as well. The group as a whole
- * has the slot past all others. Every key of a group is replicated: nothing that is true of one node alone may be
- * stored here.
+ * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its slot, so a slot
+ * can move to another group as one key range. All data of a run is in one range as well. Group-wide data uses a slot
+ * that sorts after all others. Every key of a group is replicated: node-local data must not be stored here.
  */
 public final class KeyLayout {
-  /** How many slots there are. */
+  /** The number of slots. */
   static final int SLOTS = 4096;
 
   private static final int GROUP_SLOT = 0xFFFF;
@@ -67,7 +66,7 @@ public final class KeyLayout {
   private static final byte TIMER = 'T';
   private static final byte ASLEEP = 'Z';
 
-  // What a key below a run's prefix holds.
+  // The kinds of record below a run's prefix.
   private static final byte INFO = 0;
   private static final byte HEAD = 1;
   private static final byte VARIABLE = 2;
@@ -85,25 +84,25 @@ public final class KeyLayout {
 
   private final long group;
 
-  /** With which all keys of the group begin. */
+  /** The prefix of all of the group's keys. */
   private final byte[] prefix;
 
-  /** The layout of one group's keys. */
+  /** Creates the layout for one group. */
   public KeyLayout(long group) {
     this.group = group;
     this.prefix = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
   }
 
-  /** The slot of a workflow id. */
+  /** Returns the slot of a workflow ID. */
   public static int slot(String workflowId) {
     CRC32C hash = new CRC32C();
     hash.update(bytes(workflowId));
     return (int) (hash.getValue() % SLOTS);
   }
 
-  // ------------------------------------------------------------------------------------------- the group
+  // --------------------------------------------------------------------------------------------- group keys
 
-  /** All keys of the group. The first one is what all of them begin with. */
+  /** Returns the range of all of the group's keys. Its lower bound is their common prefix. */
   Range group() {
     return new Range(
         ByteBuffer.allocate(Long.BYTES).putLong(group).array(), ByteBuffer.allocate(Long.BYTES).putLong(group + 1).array());
@@ -160,7 +159,7 @@ public final class KeyLayout {
     return all(GROUP_SLOT, PLACES_OF);
   }
 
-  /** The process in the key of what it has. */
+  /** Extracts the process from the key of a permit holder or a permit request. */
   static Holder holder(byte[] key) {
     ByteBuffer in = ByteBuffer.wrap(key, SLOT_PREFIX_BYTES + 1, 2 * Long.BYTES);
     return new Holder(in.getLong(), in.getLong());
@@ -174,7 +173,7 @@ public final class KeyLayout {
         .array();
   }
 
-  /** Whether a key, or the range that begins with it, is of records that are kept on {@link RecordPage}s. */
+  /** Whether a key, or the range that starts at it, belongs to records that are stored in {@link RecordPage}s. */
   static boolean isPaged(byte[] key) {
     int kind = SLOT_PREFIX_BYTES;
     if (key.length <= kind + 1 || key[Long.BYTES] != (byte) (GROUP_SLOT >> Byte.SIZE)) {
@@ -196,19 +195,19 @@ public final class KeyLayout {
     return all(GROUP_SLOT, DUE);
   }
 
-  /** The id in the key of a due time. */
+  /** Extracts the schedule ID from a key of the due-time index. */
   static String scheduleDueId(byte[] key) {
     return text(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
-  // --------------------------------------------------------------------------------- indexes of the runs
+  // -------------------------------------------------------------------------------------------- run indexes
 
   byte[] id(String workflowId) {
     byte[] id = bytes(workflowId);
     return slotKey(slot(workflowId), ID, id.length).put(id).array();
   }
 
-  /** The workflow ids of a slot. */
+  /** Returns the range of a slot's workflow IDs. */
   Range ids(int slot) {
     return all(slot, ID);
   }
@@ -217,7 +216,7 @@ public final class KeyLayout {
     return slotKey(slot, OPEN, Long.BYTES).putLong(run).array();
   }
 
-  /** The runs of a slot that are open and awake. */
+  /** Returns the range of a slot's open runs that are awake. */
   Range open(int slot) {
     return all(slot, OPEN);
   }
@@ -226,12 +225,12 @@ public final class KeyLayout {
     return slotKey(slot, ASLEEP, 2 * Long.BYTES).putLong(wakeMs).putLong(run).array();
   }
 
-  /** The sleeping runs of a slot. */
+  /** Returns the range of a slot's sleeping runs. */
   Range asleep(int slot) {
     return all(slot, ASLEEP);
   }
 
-  /** The sleeping runs of a slot that are to be woken before {@code wakeMs}. */
+  /** Returns the range of a slot's sleeping runs that are due before {@code wakeMs}. */
   Range asleepBefore(int slot, long wakeMs) {
     return before(slot, ASLEEP, wakeMs);
   }
@@ -240,22 +239,22 @@ public final class KeyLayout {
     return slotKey(slot, ENDED, 2 * Long.BYTES).putLong(endedMs).putLong(run).array();
   }
 
-  /** The runs of a slot that were over before {@code endedMs}. */
+  /** Returns the range of a slot's runs that ended before {@code endedMs}. */
   Range endedBefore(int slot, long endedMs) {
     return before(slot, ENDED, endedMs);
   }
 
-  /** The slot in any key. */
+  /** Extracts the slot from any key. */
   static int slotOf(byte[] key) {
     return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(Long.BYTES));
   }
 
-  /** The time in the key of a run that sleeps or is over, or of a schedule that is due. */
+  /** Extracts the time from the index key of a sleeping run, a finished run or a due schedule. */
   static long timeMs(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
   }
 
-  /** The number in the key of a run that sleeps or is over. */
+  /** Extracts the run number from the index key of a sleeping or finished run. */
   static long timedRun(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
@@ -274,19 +273,19 @@ public final class KeyLayout {
     return all(slot, TIMER);
   }
 
-  // ----------------------------------------------------------------------------------------------- a run
+  // -------------------------------------------------------------------------------------------- run records
 
-  /** Everything of the runs of a slot whose numbers are in {@code [from, to)}. */
+  /** Returns the range of all records of a slot's runs with numbers in {@code [from, to)}. */
   Range runs(int slot, long from, long to) {
     return new Range(run(slot, from), run(slot, to));
   }
 
-  /** What all keys of a run begin with. */
+  /** Returns the prefix of all of a run's keys. */
   byte[] run(int slot, long run) {
     return slotKey(slot, RUN, Long.BYTES).putLong(run).array();
   }
 
-  /** The number in the key of an open run, and in any key below a run's prefix. */
+  /** Extracts the run number from the index key of an open run, or from any key below a run's prefix. */
   static long runNumber(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
   }
@@ -307,7 +306,7 @@ public final class KeyLayout {
     return all(slot, run, VARIABLE);
   }
 
-  /** The name in the key of a variable, or the id in that of a request. */
+  /** Extracts the variable name or the request ID from a key. */
   static String name(byte[] key) {
     return text(key, RUN_PREFIX_BYTES + 1);
   }
@@ -321,7 +320,7 @@ public final class KeyLayout {
     return all(slot, run, BRANCH);
   }
 
-  /** The branch in the key of its head. */
+  /** Extracts the branch from the key of its head. */
   static BranchPath branch(byte[] key) {
     return BranchPath.decode(Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length));
   }
@@ -347,12 +346,15 @@ public final class KeyLayout {
     return all(slot, run, INBOX);
   }
 
-  /** The records with the numbers {@code from} to {@code last}. Keys are ordered without a sign, so the greatest number is one too. */
+  /**
+   * Returns the range of the inbox records {@code from} to {@code last}, inclusive. Keys compare as unsigned, so
+   * {@code last} may be {@code Long.MAX_VALUE}.
+   */
   Range inbox(int slot, long run, long from, long last) {
     return new Range(inbox(slot, run, from), inbox(slot, run, last + 1));
   }
 
-  /** The number in the key of an inbox record. */
+  /** Extracts the sequence number from the key of an inbox record. */
   static long inboxSequence(byte[] key) {
     return ByteBuffer.wrap(key).getLong(RUN_PREFIX_BYTES + 1);
   }
@@ -373,58 +375,61 @@ public final class KeyLayout {
     return all(slot, run, CHILD);
   }
 
-  /** The slot in the key of a child. */
+  /** Extracts the child's slot from the key of a child. */
   static int childSlot(byte[] key) {
     return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(RUN_PREFIX_BYTES + 1));
   }
 
-  /** The number in the key of a child. */
+  /** Extracts the child's run number from the key of a child. */
   static long childRun(byte[] key) {
     return ByteBuffer.wrap(key).getLong(RUN_PREFIX_BYTES + 1 + Short.BYTES);
   }
 
-  // ----------------------------------------------------------------------------------------- its journal
+  // ------------------------------------------------------------------------------------------------ journal
 
-  /** The key of the record that ends at a position. */
+  /** Returns the key of the journal record that ends at position {@code last}. */
   byte[] journal(int slot, long run, BranchPath branch, long last) {
     byte[] path = path(branch);
     return runKey(slot, run, JOURNAL, path.length + Long.BYTES).put(path).putLong(last).array();
   }
 
-  /** The records of one branch that hold positions from {@code from} on. */
+  /** Returns the range of a branch's records that contain position {@code from} or later ones. */
   Range journalFrom(int slot, long run, BranchPath branch, long from) {
     return new Range(journal(slot, run, branch, from), journal(slot, run, branch, -1));
   }
 
-  /** The records of all branches from a place on, which {@link #journalPlace} has told; an empty one is the beginning. */
+  /**
+   * Returns the range of all branches' records from a {@linkplain #journalPlace cursor} on. An empty cursor is the
+   * start of the journal.
+   */
   Range journalFrom(int slot, long run, byte[] place) {
     return new Range(
         runKey(slot, run, JOURNAL, place.length).put(place).array(), runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
   }
 
-  /** Where in a run's journal a position is. */
+  /** Returns the cursor for a position in a run's journal. */
   static byte[] journalPlace(BranchPath branch, long position) {
     byte[] path = path(branch);
     return ByteBuffer.allocate(path.length + Long.BYTES).put(path).putLong(position).array();
   }
 
-  /** Whether a place in a journal is one in this branch. */
+  /** Whether a journal cursor points into this branch. */
   static boolean isPlaceIn(byte[] place, BranchPath branch) {
     byte[] path = path(branch);
     return place.length == path.length + Long.BYTES && Arrays.equals(place, 0, path.length, path, 0, path.length);
   }
 
-  /** The branch in the key of a journal record. */
+  /** Extracts the branch from the key of a journal record. */
   static BranchPath journalBranch(byte[] key) {
     return BranchPath.decode(Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length - Long.BYTES));
   }
 
-  /** The last position of the record in the key of a journal record, or the position of a place. */
+  /** Extracts the last position from the key of a journal record, or the position from a cursor. */
   static long journalPosition(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
-  // ------------------------------------------------------------------------------------------ the pieces
+  // ------------------------------------------------------------------------------------------------ helpers
 
   private Range all(int slot, byte kind) {
     return new Range(start(slot, kind, 0), start(slot, (byte) (kind + 1), 0));
@@ -447,7 +452,10 @@ public final class KeyLayout {
     return ByteBuffer.wrap(start(slot, kind, more)).position(SLOT_PREFIX_BYTES + 1);
   }
 
-  /** The beginning of a key, and room for more. Without a buffer: whoever looks for what is due makes one for each slot. */
+  /**
+   * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer}, because scans for due
+   * work build a key for every slot.
+   */
   private byte[] start(int slot, byte kind, int more) {
     byte[] key = new byte[SLOT_PREFIX_BYTES + 1 + more];
     System.arraycopy(prefix, 0, key, 0, Long.BYTES);

@@ -1,13 +1,19 @@
 package io.raftoral.workflow.engine.state;
 
-/** Whether a process may pass a place of a queue from one of its side effects to the next, without asking. */
+/** Whether a process may reuse a queue permit for its next side effect without requesting a new one. */
 public enum Lending {
-  /** Nobody waits: for as long as that stays so. */
+  /** Nothing is waiting: the permit may be reused for as long as that holds. */
   FREELY,
-  /** Side effects wait, and one line alone has a turn: to some of them, so that processes take turns with several effects each. */
+  /**
+   * Side effects are waiting, and only one per-key queue is ready: the permit may be reused for a small batch, so that
+   * processes take turns with several effects each.
+   */
   TO_A_PARTY,
-  /** Side effects wait, and several lines have turns: for a moment, in which those of the process that has the place overtake them. */
+  /**
+   * Side effects are waiting, and several per-key queues are ready: the permit may be reused for a short time, during
+   * which the holder's effects overtake the others.
+   */
   BRIEFLY,
-  /** Runs wait, or the queue has to decide about each who begins. */
+  /** Runs are waiting, or the queue must decide on every dispatch: the permit may not be reused. */
   NOT
 }

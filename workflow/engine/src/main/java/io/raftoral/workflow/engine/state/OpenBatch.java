@@ -10,24 +10,29 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the applier's batch open over many entries, until it is large or somebody wants something of the store. Most that a step needs is
- * told to its run as an event, and a follower's store is not read for seconds. What changes with every entry is then written once, what
- * comes and goes meanwhile is never written, and no step waits for the store.
+ * Defers the applier's writes across many entries, until the batch is large or another thread needs the store. A run
+ * receives most of what a step needs as events, and a follower's store may not be read for seconds. A record that
+ * changes with every entry is therefore written once, a short-lived record is never written, and no step waits for the
+ * store.
  *
- * <p>Nobody can tell: whoever reads, views or flushes {@linkplain #store() the store} first writes the batch, on its own thread. A process
- * that dies loses the batch as it loses all that was not flushed, and applies it again from the log. While there are readers, each batch
- * is written at once, so that they do not wait for the applier.
+ * <p>The delay is invisible to readers: a thread that reads, views or flushes {@linkplain #store() the store} first
+ * writes the batch itself. A crash loses the batch like any other unflushed data, and the entries are applied again
+ * from the log. While there are readers, each batch is written immediately, so that they do not wait for the applier.
  */
 public final class OpenBatch {
-  /** So many bytes of commands are written together at most, or one batch of the log. That takes a millisecond or two. */
+  /**
+   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One batch of log entries is never
+   * split.
+   */
   static final long MAX_BYTES = 384 << 10;
 
-  /** So many batches after a read are written at once. */
+  /** The number of batches that are written immediately after a read. */
   static final int AFTER_A_READ = 4;
 
   /**
-   * Bound during a walk over the store. What is read within one need not be newer than the walk, and must not wait for the lock: whoever
-   * has that may wait behind somebody who closes the store, which waits for the walk.
+   * Bound during a scan of the store. A read nested in a scan need not be newer than the scan, and must not wait for
+   * the lock. That could deadlock: the lock holder may be waiting for a thread that closes the store, which in turn
+   * waits for the scan.
    */
   private static final ScopedValue<OpenBatch> WALKS = ScopedValue.newInstance();
 
@@ -36,26 +41,30 @@ public final class OpenBatch {
   private final Consumer<StorageException> unwritable;
   private final AtomicBoolean wasUnwritable = new AtomicBoolean();
 
-  /** Held for longer than most. A virtual thread that stood in line for it, and then for a carrier, would hold up the apply thread. */
+  /**
+   * Held for longer than most short locks. A virtual thread that queued for it and then waited for a carrier would
+   * stall the apply thread.
+   */
   private final ShortLock lock = ShortLock.first();
 
-  /** Whether the store lacks something of which others may have heard. */
+  /** Whether the store lacks applied changes that other threads may already know about. */
   private volatile boolean isAhead;
 
   private volatile boolean wasRead;
 
   // Guarded by the lock.
 
-  /** Whether an entry is applied in part. That must never be written. */
+  /** Whether an entry is partially applied. The batch must never be written in that state. */
   private boolean isTorn;
 
   private long bytes;
   private int eagerBatches;
 
   /**
-   * The batch of an applier that writes to {@code store}.
+   * Creates the batch for an applier that writes to {@code store}.
    *
-   * @param unwritable told once if a reader cannot write it: the node has to stop, though no further entry may ever come
+   * @param unwritable called once if a reader fails to write the batch; the node must then stop, even if no further
+   *     entry arrives
    */
   public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> unwritable) {
     this.applier = applier;
@@ -68,8 +77,8 @@ public final class OpenBatch {
   /**
    * {@linkplain Applier#apply Applies} entries.
    *
-   * @param sizeBytes of their commands
-   * @param atOnce whether they are to be written before this returns in any case
+   * @param sizeBytes the total size of their commands
+   * @param atOnce whether to force a write before returning
    */
   public List<Applied> apply(List<Committed> entries, long sizeBytes, boolean atOnce) {
     try (ShortLock _ = lock.hold()) {
@@ -90,7 +99,7 @@ public final class OpenBatch {
     }
   }
 
-  /** Writes the batch if it is large. For when those who wait for the last entries have been told. */
+  /** Writes the batch if it is large. Call this after notifying the threads that wait for the last entries. */
   public void writeIfLarge() {
     try (ShortLock _ = lock.hold()) {
       if (bytes >= MAX_BYTES || applier.hasGatheredMuch()) {
@@ -102,9 +111,9 @@ public final class OpenBatch {
   // ------------------------------------------------------------------------------------------- any thread
 
   /**
-   * The store has all that was applied when this returns.
+   * Writes the batch, so that the store contains everything that has been applied.
    *
-   * @throws StorageException if it cannot be written, or the applier has failed
+   * @throws StorageException if the write fails, or the applier has failed
    */
   public void write() {
     if (!isAhead) {
@@ -122,17 +131,20 @@ public final class OpenBatch {
     }
   }
 
-  /** Whether the calling thread applies or writes just now. */
+  /** Whether the calling thread is currently applying entries or writing the batch. */
   public boolean isInUseHere() {
     return lock.isHeldByCurrentThread();
   }
 
-  /** The store for all but the applier. */
+  /** Returns a view of the store that writes the pending batch before each read. The applier must not use it. */
   public StateStore store() {
     return store(_ -> {});
   }
 
-  /** The same; {@code failed} hears first of a read that fails, on its thread, and may throw something else. */
+  /**
+   * Like {@link #store()}, but first passes a failed read's exception to {@code failed}, which runs on the reading
+   * thread and may throw a different one.
+   */
   public StateStore store(Consumer<StorageException> failed) {
     return new Current(failed);
   }
@@ -154,7 +166,7 @@ public final class OpenBatch {
       try {
         OpenBatch.this.write();
       } catch (StorageException e) {
-        // Whoever has closed it knows.
+        // A closed store needs no report: it was closed on purpose or after a known failure.
         if (e.kind() != StorageException.Kind.CLOSED && !wasUnwritable.getAndSet(true)) {
           unwritable.accept(e);
         }
@@ -227,7 +239,7 @@ public final class OpenBatch {
 
     @Override
     public void close() {
-      throw new UnsupportedOperationException("the store is closed by whoever has opened it");
+      throw new UnsupportedOperationException("this view cannot be closed; close the underlying store");
     }
   }
 }

@@ -17,15 +17,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** What one position of a journal holds: the kind of durable operation, its name, and what came of it. */
+/** The content of one journal position: the kind of durable operation, its name and its result. */
 public sealed interface Outcome {
 
   /**
-   * Who computed an outcome.
+   * Identifies the incarnation that computed an outcome.
    *
-   * @param epoch on whose behalf: that of the slot of its workflow id, or the leader's term where there are no owners; at least 1
-   * @param incarnation of the run's thread on that node: a rebuilt thread has another number. An epoch has one process that acts, so
-   *     the pair is unique in the run
+   * @param epoch the epoch of the run's slot, or the leader's term if there is no owner table; at least 1
+   * @param incarnation the run's incarnation on that node, which changes when its threads are rebuilt. Only one
+   *     process executes a run in each epoch, so the pair is unique within the run
    */
   record Author(long epoch, long incarnation) {
     @Override
@@ -35,80 +35,82 @@ public sealed interface Outcome {
   }
 
   /**
-   * One filled position of a branch.
+   * A recorded position of a branch's journal.
    *
-   * @param position from 1
-   * @param author who computed it
-   * @param timeMs the group's clock when it was applied
-   * @param bytes how large the stored outcome is
+   * @param position starts at 1
+   * @param author the incarnation that computed the outcome
+   * @param timeMs the group's clock when the outcome was applied
+   * @param bytes the size of the encoded outcome
    */
   record JournalEntry(long position, Author author, long timeMs, Outcome outcome, int bytes) {}
 
   /**
    * A signal or update that a run has not received yet.
    *
-   * @param sequence its number in the run's inbox, from 1
-   * @param requestId of the client's request
-   * @param value JSON; must not be changed
-   * @param update whether a client waits for what the run makes of it
-   * @param strict whether the run ignores a value that has a field which its type does not have
+   * @param sequence its number in the run's inbox, starting at 1
+   * @param requestId the ID of the client's request
+   * @param value JSON; must not be modified
+   * @param update whether a client waits for the run's response
+   * @param strict whether the run ignores a value with a field that its type does not declare
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update, boolean strict) {
-    /** One whose fields nobody checks. */
+    /** Creates an entry that is not strict. */
     public InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update) {
       this(sequence, requestId, name, value, update, false);
     }
   }
 
   /**
-   * How a child is started.
+   * The parameters with which a child workflow is started.
    *
-   * @param input JSON; must not be changed
-   * @param timeoutMs how long it may take, {@link RunInfo.Origin#NO_DEADLINE} for as long as it does
-   * @param queue where it waits; null if it begins at once
+   * @param input JSON; must not be modified
+   * @param timeoutMs the run timeout, or {@link RunInfo.Origin#NO_DEADLINE}
+   * @param queue the queue in which the child waits; null if it starts immediately
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record ChildStart(
       String workflowId, String type, int version, byte[] input, long timeoutMs, ParentClosePolicy onParentClose, @Nullable QueueEntry queue) {}
 
-  /** A replicated variable was assigned; a failure means that the value was refused. */
+  /** A replicated variable was assigned. A failure means that the value was rejected. */
   record Assigned(String variable, Result result) implements Outcome {}
 
   /**
-   * One attempt of a side effect.
+   * One attempt of a side effect finished.
    *
-   * @param arguments with what it was called, see {@link ArgumentPrints#prints}; {@link ArgumentPrints#UNKNOWN} if that was not recorded
-   * @param input the same for people, as JSON; {@link #NO_INPUT} unless the effect records it. Replicas do not compare it
-   * @param counts what it has {@linkplain io.raftoral.workflow.EffectCounts counted}, in the order of names
+   * @param arguments the {@linkplain ArgumentPrints#prints fingerprints} of its arguments;
+   *     {@link ArgumentPrints#UNKNOWN} if they were not recorded
+   * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records them. Replicas do not
+   *     compare it
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported, sorted by name
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record EffectDone(String name, int attempt, Result result, byte[] arguments, byte[] input, Map<String, Long> counts) implements Outcome {
-    /** In place of an input that was not recorded. */
+    /** Marks an input that was not recorded. */
     public static final byte[] NO_INPUT = {};
 
-    /** An attempt of which it is not known with what it was called. */
+    /** Creates an attempt without recorded arguments. */
     public EffectDone(String name, int attempt, Result result) {
       this(name, attempt, result, ArgumentPrints.UNKNOWN, NO_INPUT, Map.of());
     }
   }
 
-  /** Something that may not be computed twice. */
+  /** A value was computed and recorded, so that replay does not compute it again. */
   record Computed(String name, Result result) implements Outcome {}
 
   /** A timer was set. */
   record TimerSet(long durationMs, long deadlineMs) implements Outcome {}
 
-  /** The timer that the position before has set is over. */
+  /** The timer that was set at the previous position fired. */
   record TimerFired(long atMs) implements Outcome {}
 
   /** The clock was read. */
   record TimeRead(long timeMs) implements Outcome {}
 
-  /** A random UUID was drawn. */
+  /** A random UUID was generated. */
   record UuidDrawn(UUID uuid) implements Outcome {}
 
-  /** The journal is full: the operation was refused, and so is everything after it but the end. */
+  /** The journal is full. This operation was rejected, as is every later one except the end of the run. */
   record LimitReached(String message) implements Outcome {}
 
   /**
@@ -145,34 +147,34 @@ public sealed interface Outcome {
   }
 
   /**
-   * The run is over. Always the last position of the main branch.
+   * The run ended. This is always the last position of the main branch.
    *
-   * @param nextVersion of a run that continues as a new one: in which version of its type
-   * @param release of the service whose code has ended it; empty if none has, or if it is not known
-   * @param handsOnChildren of a run that continues as a new one: whether that takes over its children
-   * @param counts of a run that continues as a new one: what its effects have counted, and those of the runs before
-   * @param reencrypted of a run that continues as a new one: what that takes over with another key
+   * @param nextVersion for continue-as-new, the type version of the next run
+   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
+   * @param handsOnChildren for continue-as-new, whether the next run inherits the children
+   * @param counts for continue-as-new, the effect counters of this run and its predecessors
+   * @param reencrypted for continue-as-new, the inherited values that were encrypted with a new key
    */
   record Ended(
       RunStatus status, Result result, int nextVersion, String release, boolean handsOnChildren, Map<String, Long> counts, Reencrypted reencrypted)
       implements Outcome {
-    /** Stands for the version that the run has. */
+    /** The {@code nextVersion} that keeps the run's current version. */
     public static final int SAME_VERSION = 0;
 
-    /** Why a run ends whose time is over. */
+    /** The reason that is recorded when a run times out. */
     public static final String LATE = "the run took longer than it was allowed to";
 
-    /** The run is over, or continues in the same version. */
+    /** Creates an end without a release or continue-as-new options. */
     public Ended(RunStatus status, Result result) {
       this(status, result, SAME_VERSION, "", false, Map.of(), Reencrypted.NONE);
     }
 
-    /** It continues as a new run with this input. */
+    /** Returns the end of a run that continues as new with this input. */
     public static Ended continued(byte[] input, boolean handsOnChildren) {
       return new Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(input), SAME_VERSION, "", handsOnChildren, Map.of(), Reencrypted.NONE);
     }
 
-    /** It returned or threw. */
+    /** Returns the end of a run whose code returned or threw. */
     public static Ended of(Result result) {
       return new Ended(result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED, result);
     }
@@ -181,25 +183,25 @@ public sealed interface Outcome {
   /**
    * A signal or update was taken from the inbox.
    *
-   * @param unreadable why the run cannot read the signal, and goes on as if it had not come; empty if it can
+   * @param unreadable why the run could not decode the signal and therefore ignored it; empty if it was decoded
    */
   record Received(InboxEntry entry, String unreadable) implements Outcome {
-    /** It can be read. */
+    /** Creates the outcome for a signal that was decoded. */
     public Received(InboxEntry entry) {
       this(entry, "");
     }
   }
 
-  /** The code looked for a signal, and there was none. */
+  /** The workflow code checked for a signal and found none. */
   record NothingReceived(String signal) implements Outcome {}
 
-  /** What the run made of an update. */
+  /** The run responded to an update. */
   record Answered(String requestId, Result result) implements Outcome {}
 
-  /** The branch learned that it is to end. */
+  /** The branch observed a cancellation request. */
   record Cancelled(String reason) implements Outcome {}
 
-  /** How branches come together again. */
+  /** The condition under which forked branches are joined. */
   enum Join {
     /** When all have ended, or one has failed. */
     ALL,
@@ -212,16 +214,19 @@ public sealed interface Outcome {
   /** Branches were forked. */
   record Forked(Join join, int children) implements Outcome {}
 
-  /** What the branches that were forked at the position before have come to; negative: all of them together. */
+  /**
+   * The branches forked at the previous position were joined. {@code decidedBy} is the index of the branch that
+   * determined the result, or negative if all of them did.
+   */
   record Joined(int decidedBy) implements Outcome {}
 
-  /** A branch is over: its last outcome. The value is known to its thread alone. */
+  /** A branch ended; this is its last outcome. Only its thread has the return value. */
   record BranchEnded(Result result) implements Outcome {}
 
-  /** A child was started, unless its id was in use. */
+  /** A child was started, unless its workflow ID was in use. */
   record ChildStarted(ChildStart start) implements Outcome {}
 
-  /** A child is over. */
+  /** A child ended. */
   record ChildEnded(String workflowId, Result result, RunStatus status) implements Outcome {
     /** A child that completed or failed, as its result says. Formats before the fourth record nothing else. */
     public ChildEnded(String workflowId, Result result) {
@@ -239,10 +244,10 @@ public sealed interface Outcome {
     }
   }
 
-  /** Which code the run has, from here on. */
+  /** A version marker: the version of a code change that the run uses from this position on. */
   record VersionMarked(String changeId, int version) implements Outcome {}
 
-  /** The kind as it is shown to people. */
+  /** Returns the display name of this kind of outcome. */
   default String kind() {
     return switch (this) {
       case Assigned a -> "assign";
@@ -267,7 +272,7 @@ public sealed interface Outcome {
     };
   }
 
-  /** The name of the variable, effect or computation; empty for others. */
+  /** Returns the name of the variable, effect, computation, signal, child or change; empty for other outcomes. */
   default String name() {
     return switch (this) {
       case Assigned a -> a.variable();
@@ -283,7 +288,7 @@ public sealed interface Outcome {
     };
   }
 
-  /** The outcome as it stands in commands and in the store. */
+  /** Encodes the outcome for commands and the store. */
   default byte[] encode() {
     byte[] ofStep = StepCodec.encode(this);
     return ofStep != null ? ofStep : message().toByteArray();
@@ -360,7 +365,7 @@ public sealed interface Outcome {
     return builder.build();
   }
 
-  /** The opposite of {@link #encode}. */
+  /** Decodes the result of {@link #encode}. */
   static Outcome decode(ByteString bytes) {
     Outcome ofStep = StepCodec.outcome(bytes);
     return ofStep != null ? ofStep : parse(bytes);

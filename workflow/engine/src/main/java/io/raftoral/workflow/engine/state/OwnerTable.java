@@ -16,44 +16,45 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who acts for which workflows: for each slot of workflow ids the process that holds it, and the epoch, which is the version of the
- * table that gave it the slot. What a process computes counts only under the present epoch of the slot (rule <b>Fence</b>).
+ * The immutable table that maps each slot to its owner and epoch. The epoch is the version of the table that assigned
+ * the slot to that owner. A process's outcomes are accepted only under the slot's current epoch (rule <b>Fence</b>).
  *
- * <p>A slot belongs to a process and not to a node (rule <b>One life</b>): after a restart a node holds nothing, and what its former
- * process has sent is told from what it sends itself.
+ * <p>A slot belongs to a process, not to a node (rule <b>One life</b>). A restarted node owns nothing, and commands
+ * from its previous process generation can be distinguished from its own.
  *
- * <p>A type that not every node can run has slots of its own, behind those of workflow ids, which only suitable nodes get. To all rules
- * they are slots like any others. A run keeps the slot with which it began ({@link RunInfo#ownerSlot}).
+ * <p>A type that not every node can execute has dedicated slots, which are assigned only to nodes that can. They are
+ * numbered after the slots of workflow IDs and follow the same rules. A run keeps the slot in which it started
+ * ({@link RunInfo#ownerSlot}).
  *
- * <p>Versions grow with every change, and are at least the term of the entry that made it. So they serve as fencing tokens, also
- * where the leader's term was the token before there was a table.
+ * <p>The version increases with every change and is at least the term of the entry that made the change. Versions can
+ * therefore serve as fencing tokens, even in a group that used the leader's term as its token before it had a table.
  */
 public final class OwnerTable {
-  /** There is no table: whoever leads acts for all workflows. */
+  /** The absence of a table: the leader executes all workflows. */
   public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
 
-  /** How many slots there are for workflow ids. */
+  /** The number of slots for workflow IDs. */
   public static final int SLOTS = KeyLayout.SLOTS;
 
-  /** How many slots a type has that not every node can run. */
+  /** The number of dedicated slots of a type that not every node can execute. */
   public static final int SLOTS_OF_TYPE = 16;
 
-  /** How many versions of types can have slots of their own. They keep them. */
+  /** The maximum number of type versions with dedicated slots. Dedicated slots are never released. */
   public static final int MAX_TYPES = 256;
 
   private final long version;
 
-  // By slot; empty if there is no table. Never changed.
+  // Indexed by slot; empty if there is no table. Never modified.
   private final Holder[] holders;
   private final long[] epochs;
 
-  /** Which have slots of their own, in the order of these. */
+  /** The types with dedicated slots, in slot order. */
   private final List<TypeVersion> types;
 
-  /** Never changed. */
+  /** Never modified. */
   private final BitSet marked;
 
-  /** The slots of each process. Gathered once: the leader asks with each permit that it gives. */
+  /** The slots of each process. Precomputed, because the leader needs them for every lease that it grants. */
   private final Map<Holder, BitSet> slots = new LinkedHashMap<>();
 
   private OwnerTable(long version, Holder[] holders, long[] epochs, List<TypeVersion> types, BitSet marked) {
@@ -67,12 +68,12 @@ public final class OwnerTable {
     }
   }
 
-  /** Whether workflows have owners. */
+  /** Whether the table is in effect, so that workflows have owners. */
   public boolean inForce() {
     return version > 0;
   }
 
-  /** Grows with every change; 0 if there is no table. */
+  /** Returns the version, which increases with every change of owners or types; 0 if there is no table. */
   public long version() {
     return version;
   }
@@ -87,12 +88,12 @@ public final class OwnerTable {
     return inForce() ? new OwnerTable(version, holders, epochs, types, slots.get(0, holders.length)) : this;
   }
 
-  /** The types that have slots of their own. */
+  /** Returns the types that have dedicated slots. */
   public List<TypeVersion> types() {
     return types;
   }
 
-  /** The slots of a type; none if it has none of its own. */
+  /** Returns a type's dedicated slots; empty if it has none. */
   public BitSet slots(TypeVersion type) {
     BitSet slots = new BitSet(holders.length);
     int place = types.indexOf(type);
@@ -102,18 +103,18 @@ public final class OwnerTable {
     return slots;
   }
 
-  /** How many of a type's slots a process has. */
+  /** Returns how many of a type's dedicated slots a process owns. */
   public int share(TypeVersion type, Holder holder) {
     BitSet own = slots(type);
     return (int) own.stream().filter(slot -> holders[slot].equals(holder)).count();
   }
 
-  /** The type whose own slot this is; null if it is one of workflow ids. */
+  /** Returns the type to which a slot is dedicated; null if it is a slot for workflow IDs. */
   public @Nullable TypeVersion type(int slot) {
     return slot < SLOTS || slot >= holders.length ? null : types.get((slot - SLOTS) / SLOTS_OF_TYPE);
   }
 
-  /** The slot that says who acts for a run of a type that begins now. */
+  /** Returns the slot that determines the owner of a run that starts now. */
   public int slot(String workflowId, String type, int version) {
     int slot = KeyLayout.slot(workflowId);
     int place = types.isEmpty() ? -1 : types.indexOf(new TypeVersion(type, version));
@@ -121,30 +122,31 @@ public final class OwnerTable {
   }
 
   /**
-   * Who acts for the workflows of a slot, {@link Holder#NOBODY} if no suitable node is up; null if there is no table. A slot that only a
-   * later table has is nobody's: whoever reads the state may find a run there before this node has been told of that table.
+   * Returns a slot's owner; {@link Holder#NOBODY} if no suitable node is up, and null if there is no table. A slot
+   * that exists only in a later table has no owner: a reader of the state may find a run in it before this node has
+   * been notified of that table.
    */
   public @Nullable Holder holder(int slot) {
     return !inForce() ? null : slot < holders.length ? holders[slot] : Holder.NOBODY;
   }
 
-  /** Since which version of the table {@link #holder} does. */
+  /** Returns the table version that assigned the slot to its current {@link #holder}. */
   public long epoch(int slot) {
     return epochs[slot];
   }
 
-  /** All who have slots. */
+  /** Returns all processes that own slots. */
   public Set<Holder> holders() {
     return Collections.unmodifiableSet(slots.keySet());
   }
 
-  /** The slots of a process, those of types included. */
+  /** Returns the slots of a process, including dedicated slots. */
   public BitSet slots(Holder holder) {
     BitSet own = slots.get(holder);
     return own == null ? new BitSet(holders.length) : (BitSet) own.clone();
   }
 
-  /** How many slots of workflow ids each process has; those without any are missing. */
+  /** Returns the number of workflow ID slots of each process that owns any. */
   public Map<Holder, Integer> shares() {
     Map<Holder, Integer> shares = new LinkedHashMap<>();
     slots.forEach(
@@ -158,11 +160,11 @@ public final class OwnerTable {
   }
 
   /**
-   * The table after a change.
+   * Returns the table with these assignments applied.
    *
-   * @param parts who gets what; the first table of all needs an owner for every slot
-   * @param from the version that the change was made from: slots that have changed since stay as they are
-   * @param term of the entry that holds the change
+   * @param parts the assignments; those for the first table must cover every slot
+   * @param from the version on which the change is based; slots that have changed since then keep their owners
+   * @param term the term of the entry that contains the change
    * @return this table if nothing changes
    */
   public OwnerTable assigned(List<Command.AssignSlots.Part> parts, long from, long term) {
@@ -186,9 +188,9 @@ public final class OwnerTable {
   }
 
   /**
-   * The table in which these types have slots of their own, as far as there is room for more. Nobody acts for them at first.
+   * Returns the table with dedicated slots for these types, up to {@link #MAX_TYPES}. The new slots have no owner.
    *
-   * @param term of the entry that says so
+   * @param term the term of the entry that contains the change
    * @return this table if nothing changes
    */
   public OwnerTable withTypes(List<TypeVersion> more, long term) {
@@ -211,14 +213,14 @@ public final class OwnerTable {
   }
 
   /**
-   * The table of a cluster that is made of this one's backup. Its tokens are greater than all that the old cluster may have given
-   * since.
+   * Returns the table for a cluster that is restored from a backup. The version skips {@code gap}, so that its fencing
+   * tokens exceed any that the old cluster may have issued after the backup.
    */
   OwnerTable founding(long gap) {
     return inForce() ? new OwnerTable(version + gap, holders, epochs, types, new BitSet()) : this;
   }
 
-  // ------------------------------------------------------------------------------------------- as it is kept
+  // ------------------------------------------------------------------------------------------ serialization
 
   WorkflowProto.Owners encode() {
     List<Holder> distinct = new ArrayList<>(holders());

@@ -5,21 +5,21 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Where the state store has what belongs to one queue, behind the queue's own prefix; see {@link KeyLayout}.
+ * The layout of one queue's keys in the state store, below the queue's prefix; see {@link KeyLayout}.
  *
  * <pre>
- * 1 ticket:8                                 run:8 slot:2, or node:8 life:8 number:8: who waits, in the order of the log
- * 2 length:2 key priority:1 ticket:8         the same, line by line, but for the first ones that their QueueKey names
- * 3 priority:1 turn:8                        a key: whose line it is whose turn that is
- * 4 key                                      QueueKey, of a key without a number
- * 5 run:8                                    QueuePlace, of a run
- * 6 node:8 life:8 number:8                   QueuePlace, of a side effect
- * 7 deduplication key                        run:8: who waits under it
- * 8 number:8                                 QueueKey, of a key that has one: see {@link LiveKeys}
+ * 1 ticket:8                          run:8 slot:2, or node:8 generation:8 number:8: the waiters, in log order
+ * 2 length:2 key priority:1 ticket:8  the same by per-key queue, except the first waiters, which QueueKey lists
+ * 3 priority:1 turn:8                 the key whose per-key queue has this round-robin position
+ * 4 key                               QueueKey, for a key without a number
+ * 5 run:8                             QueuePlace: a run's permit
+ * 6 node:8 generation:8 number:8      QueuePlace: a side effect's permit
+ * 7 deduplication key                 run:8: the waiting run that has this key
+ * 8 number:8                          QueueKey, for a numbered key: see {@link LiveKeys}
  * </pre>
  *
- * <p>Tickets, turns, places, numbered keys and the lines without a key are on {@link RecordPage}s.
- * Of a key's line there would seldom be two records on one.
+ * <p>Tickets, round-robin positions, permits, numbered keys and the per-key queues of the empty key are stored in
+ * {@link RecordPage}s. Other per-key queues are not, because two of their records would rarely share a page.
  */
 final class QueueKeys {
   private static final byte TICKET = 1;
@@ -31,7 +31,7 @@ final class QueueKeys {
   private static final byte DUPLICATE = 7;
   private static final byte NUMBERED_KEY = 8;
 
-  /** How long the reference to a run is that waits. */
+  /** The length of a reference to a waiting run. */
   static final int RUN_REF_BYTES = Long.BYTES + Short.BYTES;
 
   private final byte[] prefix;
@@ -40,7 +40,7 @@ final class QueueKeys {
     this.prefix = prefix;
   }
 
-  /** Whether a key of a queue, whose prefix ends at {@code part}, is of a record on a page. */
+  /** Whether a queue's store key, whose prefix ends at {@code part}, belongs to a paged record. */
   static boolean isPaged(byte[] key, int part) {
     return switch (key[part]) {
       case TICKET, TURN, PLACE, EFFECT_PLACE, NUMBERED_KEY -> true;
@@ -49,7 +49,7 @@ final class QueueKeys {
     };
   }
 
-  /** Whether it is a run that waits under a ticket, and no side effect. */
+  /** Whether a waiter reference is to a run rather than a side effect. */
   static boolean isRun(byte[] ref) {
     return ref.length == RUN_REF_BYTES;
   }
@@ -84,7 +84,7 @@ final class QueueKeys {
     return new Range(turn(priority, from), turn(priority + 1, 0));
   }
 
-  /** The ticket, turn or other number at the end of a key. */
+  /** Returns the ticket, round-robin position or other number at the end of a key. */
   static long number(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
@@ -106,7 +106,7 @@ final class QueueKeys {
     return part(PLACE, Long.BYTES).putLong(run).array();
   }
 
-  /** The place of a side effect, which a process has asked for. */
+  /** Returns the key of a side effect's permit. */
   byte[] place(byte[] ref) {
     return part(EFFECT_PLACE, ref.length).put(ref).array();
   }
@@ -115,12 +115,12 @@ final class QueueKeys {
     return new Range(place(new byte[3 * Long.BYTES]), part(DUPLICATE, 0).array());
   }
 
-  /** Those that wait to be {@linkplain KeptTurns claimed}. */
+  /** Returns the range of the permits that sleeping runs have yet to {@linkplain KeptTurns claim}. */
   Range placesOfSleepers() {
     return new Range(place(EffectPlace.ref(KeptTurns.SLEEPERS, 0)), place(EffectPlace.ref(KeptTurns.SLEEPERS, -1)));
   }
 
-  /** Those of runs, and then those of side effects. */
+  /** Returns the range of all permits: those of runs, then those of side effects. */
   Range places() {
     return new Range(place(0), part(DUPLICATE, 0).array());
   }

@@ -7,19 +7,21 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records whose keys differ in their last four bits alone, under one key of the store. Tickets and places of queues are numbered as they
- * come and mostly go within milliseconds: one by one, writing them would cost more than all else that a queue does.
+ * Up to 16 records whose keys differ only in the last four bits, stored under a single key. Queue tickets and permits
+ * are numbered consecutively and mostly deleted within milliseconds; writing them individually would cost more than
+ * all other work of a queue.
  *
- * <p>Stored: two bytes with a bit for each record that is there, then each of these as length:4 and bytes. An empty page is not stored.
+ * <p>The encoding is a two-byte bitmap of the records that are present, followed by each record as length:4 and its
+ * bytes. An empty page is not stored.
  */
 final class RecordPage {
-  /** How many records one has at most. */
+  /** The maximum number of records in a page. */
   static final int SIZE = 16;
 
   private final byte[] key;
   private final byte[] @Nullable [] records = new byte[SIZE][];
 
-  /** The page with this key, from what the store has there. */
+  /** Decodes a page; {@code stored} is null for an empty one. */
   RecordPage(byte[] key, byte @Nullable [] stored) {
     this.key = key;
     if (stored != null) {
@@ -35,7 +37,7 @@ final class RecordPage {
     }
   }
 
-  /** The key of the page on which a record is. */
+  /** Returns the key of the page that contains a record. */
   static byte[] keyOf(byte[] recordKey) {
     byte[] key = recordKey.clone();
     key[key.length - 1] &= (byte) -SIZE;
@@ -54,12 +56,12 @@ final class RecordPage {
     return records[place(recordKey)];
   }
 
-  /** Puts a record, or deletes it with null. */
+  /** Sets a record, or deletes it if {@code record} is null. */
   void set(byte[] recordKey, byte @Nullable [] record) {
     records[place(recordKey)] = record;
   }
 
-  /** Shows its records that are in a range, each with its own key. Returns whether the visitor wants more. */
+  /** Visits the records within a range, each with its own key. Returns false if the visitor stopped the scan. */
   boolean visit(Range range, StateStore.Visitor visitor) {
     for (int i = 0; i < SIZE; i++) {
       byte[] record = records[i];
@@ -75,7 +77,7 @@ final class RecordPage {
     return true;
   }
 
-  /** What the store is to have; null if nothing. */
+  /** Encodes the page; returns null if it is empty. */
   byte @Nullable [] encode() {
     int present = 0;
     int bytes = Character.BYTES;

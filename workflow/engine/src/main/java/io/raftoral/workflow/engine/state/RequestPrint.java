@@ -4,36 +4,42 @@ import io.raftoral.workflow.payload.Envelopes;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A hash of what a request asks for, kept with its id: an id that comes again with something else was used twice, and is no repetition.
- * Sets and maps may be written in another order the next time, so that of the parts of a value does not matter. Nor does a value that is
- * encrypted, which differs each time: a node that encrypts may get the request first, and one that does not yet when it is repeated.
+ * A hash of a request's content, stored with its request ID to distinguish a retry from the reuse of the ID for a
+ * different request.
+ *
+ * <p>The hash ignores the order of a value's JSON tokens, because sets and maps may be serialized in a different order
+ * on a retry. It omits encrypted values, which differ every time. It also allows for a request that first reaches a
+ * node that encrypts, and is retried on one that does not yet.
  */
 final class RequestPrint {
-  /** Of requests that an older format has applied: they are compared with nothing. */
+  /** The fingerprint of requests that were applied in an older format. It matches every request. */
   static final int UNKNOWN = 0;
 
-  /** Of longer values the length counts alone: the thread that applies has no time. */
+  /** Only the length of a longer value is hashed, so that the apply thread is not delayed. */
   private static final int MAX_BYTES = 64 << 10;
 
-  /** Where the value's hash stands, 0 if it is not known. Above it is that of the rest, and below a bit that all have. */
+  /**
+   * The bits of the value's hash, which are 0 if it is unknown. The higher bits hash the kind and name; the lowest bit
+   * is always set.
+   */
   private static final int VALUE = 0xFFFE;
 
   private static final String SEPARATORS = " \t\r\n,:{}[]\"";
 
   private RequestPrint() {}
 
-  /** Of a signal or update. */
+  /** Returns the fingerprint of a signal or update. */
   static int of(boolean update, String name, byte[] value) {
     int what = hash(update ? "update" : "signal") + 31 * hash(name);
     return print(what) | (Envelopes.isSealed(value) ? 0 : Math.max(2, folded(parts(value)) & VALUE));
   }
 
-  /** Of a request that has nothing else to it than its kind. */
+  /** Returns the fingerprint of a request that is identified by its kind alone. */
   static int of(String kind) {
     return print(hash(kind));
   }
 
-  /** Whether two prints are of different requests, as far as both tell. */
+  /** Whether two fingerprints belong to different requests, judging by the parts that both contain. */
   static boolean differ(int one, int other) {
     boolean values = (one & VALUE) != 0 && (other & VALUE) != 0;
     return one != UNKNOWN && other != UNKNOWN && ((one ^ other) & (values ? ~0 : ~VALUE)) != 0;
@@ -43,7 +49,7 @@ final class RequestPrint {
     return folded(what) << 16 | 1;
   }
 
-  /** Half of the bits, with something of all. */
+  /** Folds a hash into 16 bits that depend on all of its bits. */
   private static int folded(int hash) {
     int mixed = mixed(hash);
     return (mixed ^ mixed >>> 16) & 0xFFFF;
@@ -70,7 +76,7 @@ final class RequestPrint {
     return sum + mixed(part);
   }
 
-  /** Sums of similar parts would be similar otherwise. Nothing stays nothing. */
+  /** Scrambles a token's hash, so that similar tokens do not give similar sums. Maps 0 to 0. */
   private static int mixed(int part) {
     int mixed = part * 0x9E3779B9;
     return (mixed ^ mixed >>> 15) * 0x85EBCA6B;

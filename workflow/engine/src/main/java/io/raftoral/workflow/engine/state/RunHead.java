@@ -7,17 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a run stands.
+ * The mutable part of a run's record: its status and journal position.
  *
- * @param endedMs the group's clock at its end; 0 while it runs
- * @param checkpoints filled positions of all branches together
- * @param main where the main branch stands; others have records of their own
- * @param revision how often something was applied to the run
- * @param wakeMs while the run sleeps without a thread anywhere: when it is to be woken; otherwise {@link #AWAKE}
- * @param asks what it was asked for
- * @param activities what its branches wait for while it sleeps, some of them if there are many; none in the first format
- * @param release of the service whose code has ended it; empty while it runs, if none has, and in older formats than the third
- * @param turns that its side effects have {@linkplain KeptTurns kept} in queues since it fell asleep, by number
+ * @param endedMs the group's clock when the run ended; 0 while it is open
+ * @param checkpoints the number of recorded positions in all branches
+ * @param main the head of the main branch; other branches have separate records
+ * @param revision the number of changes applied to the run
+ * @param wakeMs when to wake the run if it is sleeping, otherwise {@link #AWAKE}
+ * @param asks its signal counts and cancellation state
+ * @param activities what the branches of a sleeping run are waiting for, truncated if there are many; empty in format
+ *     1
+ * @param release the release of the service whose code ended the run; empty while it is open, if no code ended it, and
+ *     before format 3
+ * @param turns the numbers of the queue positions that its side effects have {@linkplain KeptTurns kept} since it went
+ *     to sleep
  */
 public record RunHead(
     RunStatus status,
@@ -30,23 +33,23 @@ public record RunHead(
     List<RunActivity> activities,
     String release,
     List<Long> turns) {
-  /** Of a run that has a thread wherever there is one. */
+  /** The {@code wakeMs} of a run that is not sleeping. */
   public static final long AWAKE = -1;
 
-  /** When a run is to be woken that waits for no time at all. */
+  /** The {@code wakeMs} of a sleeping run that is not waiting for a time. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** Of a run that was just started. */
+  /** The head of a newly started run. */
   public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Asks.NONE, List.of(), "", List.of());
 
   /**
-   * What a run was asked for.
+   * The state of the external requests to a run: signals, cancellation and timeout.
    *
-   * @param signals how many it was sent: the last one's number
-   * @param pending how many of them it has not received yet
-   * @param cancelReason why it is to end; null if it is not
-   * @param cancelHeard whether its main branch has learned that
-   * @param timedOut whether its time is over, and it was left some more to undo what it has done
+   * @param signals the number of signals sent, which is also the sequence number of the last one
+   * @param pending the number of signals that the run has not received yet
+   * @param cancelReason the reason for cancellation; null if none was requested
+   * @param cancelHeard whether the main branch has observed the cancellation
+   * @param timedOut whether the run has passed its deadline and was given extra time to compensate
    */
   public record Asks(
       long signals, long pending, @Nullable String cancelReason, boolean cancelHeard, boolean timedOut) {
@@ -72,32 +75,32 @@ public record RunHead(
       return new Asks(signals, pending, cancelReason, cancelHeard, true);
     }
 
-    /** Why the run is to end, null if it is not or its code knows. */
+    /** Returns the reason of a cancellation that the workflow code has not observed yet, or null. */
     @Nullable String unheardCancel() {
       return cancelHeard ? null : cancelReason;
     }
   }
 
-  /** Whether no node has a thread for the run. */
+  /** Whether the run is sleeping, so that no node has threads for it. */
   public boolean asleep() {
     return wakeMs != AWAKE;
   }
 
   /**
-   * Where one branch of an open run stands.
+   * The journal position of one branch of an open run.
    *
-   * @param next the next empty position, from 1
-   * @param lastAuthor who computed the outcome before it, null if there is none
-   * @param intent who holds the intent for the next position, null if there is none
-   * @param timerDeadlineMs of the timer that the last outcome has set, negative if it set none
+   * @param next the next empty position, starting at 1
+   * @param lastAuthor the author of the last outcome; null if there is none
+   * @param intent the holder of the intent for the next position; null if there is none
+   * @param timerDeadlineMs the deadline of the timer that the last outcome set; negative if it set none
    */
   public record BranchHead(long next, @Nullable Author lastAuthor, @Nullable Author intent, long timerDeadlineMs) {
     static final long NO_TIMER = -1;
 
-    /** A branch without outcomes. */
+    /** The head of a branch without outcomes. */
     public static final BranchHead EMPTY = new BranchHead(1, null, null, NO_TIMER);
 
-    /** The same, with an intent for a position if that is the next one. */
+    /** Returns a copy with the intent if {@code position} is the next one, otherwise this head. */
     public BranchHead withIntent(Author author, long position) {
       return position == next ? new BranchHead(next, lastAuthor, author, timerDeadlineMs) : this;
     }

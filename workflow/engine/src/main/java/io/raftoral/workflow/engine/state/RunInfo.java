@@ -12,15 +12,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What never changes about a run.
+ * The immutable part of a run's record.
  *
- * @param run its number, unique in the group
- * @param slot of its workflow id
- * @param input JSON; must not be changed
- * @param origin where it comes from, and how long it may take
- * @param format the {@link Format} that the group had when it began: how it writes values
- * @param ownerSlot of the {@link OwnerTable}: whoever has that acts for the run. The id's, unless the type had slots of its own
- * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput without it}, otherwise {@link #COMPLETE}
+ * @param run the run's number, unique in the group
+ * @param slot the slot of its workflow ID
+ * @param input JSON; must not be modified
+ * @param origin how the run was started, and its deadline
+ * @param format the group's {@link Format} when the run started, which determines how it encodes values
+ * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot} unless the type had
+ *     dedicated slots
+ * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput without it},
+ *     otherwise {@link #COMPLETE}
  */
 public record RunInfo(
     long run,
@@ -41,26 +43,28 @@ public record RunInfo(
 
   private static final byte[] OMITTED = new byte[0];
 
-  /** How long a workflow id may be, in bytes of UTF-8. */
+  /** The maximum length of a workflow ID in UTF-8 bytes. */
   public static final int MAX_ID_BYTES = 256;
 
   /**
-   * Where a run comes from.
+   * How a run was started, and what it inherited from earlier runs.
    *
-   * @param deadlineMs when its time is over, on the group's clock; {@link #NO_DEADLINE} if it has none
-   * @param parent number of the run that has started it, {@link #NOBODY} if a client did
-   * @param parentSlot that run's slot
-   * @param onParentClose what happens to it when the parent ends
-   * @param previous the run that continues as this one, {@link #NOBODY} if none does
-   * @param schedule id of the schedule that has started it, empty if none has
-   * @param restartOf the run from a position of which it goes on, {@link #NOBODY} if there is none
-   * @param startInput if it continues another run: the input that the first of them was started with; null otherwise
-   * @param headers what goes with it, and with all that it starts
-   * @param delayMs how long the timer is that comes before its code; 0 if there is none
-   * @param family the run for whose children its own pass, since it has taken them over; {@link #NOBODY} if it has none but its own
-   * @param queued how it came through a queue; null if it was not started into one
-   * @param counts what the effects of the runs have {@linkplain io.raftoral.workflow.EffectCounts counted} that it continues
-   * @param timeoutMs the timeout of its start, for restarts; {@link #NO_DEADLINE} if it has none, and in formats before the fourth
+   * @param deadlineMs when the run times out, on the group's clock; {@link #NO_DEADLINE} if it never does
+   * @param parent the number of the parent run; {@link #NOBODY} if it has none
+   * @param parentSlot the parent's slot
+   * @param onParentClose what happens to the run when its parent ends
+   * @param previous the run that this one continues; {@link #NOBODY} if there is none
+   * @param schedule the ID of the schedule that started the run; empty if none did
+   * @param restartOf the run from whose journal this one was restarted; {@link #NOBODY} if there is none
+   * @param startInput the input of the first run in the chain if this run continues another, otherwise null
+   * @param headers propagated to everything that the run starts
+   * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is none
+   * @param family the earlier run under whose number this run's children are stored, because it inherited that run's
+   *     children; {@link #NOBODY} if it inherited none
+   * @param queued the run's queue entry; null if it was not started in a queue
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs that this one
+   *     continues
+   * @param timeoutMs the original timeout, for restarts; {@link #NO_DEADLINE} if there is none, and before format 4
    */
   public record Origin(
       long deadlineMs,
@@ -77,62 +81,58 @@ public record RunInfo(
       @Nullable Queued queued,
       Map<String, Long> counts,
       long timeoutMs) {
-    /** Of a run that may take as long as it does. */
+    /** The deadline or timeout of a run that never times out. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
-    /** No run has this number. */
+    /** A run number that refers to no run. */
     public static final long NOBODY = 0;
 
-    /** A client has started it, and its time is not limited. */
+    /** The origin of a run that a client started without a timeout. */
     public static final Origin CLIENT = new Origin(NO_DEADLINE, NOBODY, 0, ParentClosePolicy.ABANDON, NOBODY, "", NOBODY, null, Map.of(), 0, NOBODY, null, Map.of(), NO_DEADLINE);
 
-    /** The same with another deadline. */
+    /** Returns a copy with another deadline. */
     public Origin withDeadlineMs(long changed) {
       return new Origin(changed, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
-    /** The same with another timeout. */
     Origin withTimeoutMs(long changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, changed);
     }
 
-    /** Of the run that {@code run}, which has this origin, goes on as. */
+    /** Returns the origin of the run that continues {@code run}, which has this origin. */
     Origin continuing(RunInfo run) {
       return new Origin(
           deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NOBODY, queued, counts, timeoutMs);
     }
 
-    /** The same, started by a schedule. */
+    /** Returns a copy for a run that this schedule started. */
     public Origin withSchedule(String changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, changed, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
-    /** The same, going on from a position of an earlier run of the id. */
+    /** Returns a copy for a run that was restarted from this earlier run. */
     public Origin withRestartOf(long changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, changed, startInput, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
-    /** The same, with the children of another run. */
+    /** Returns a copy that inherits the children of another run. */
     Origin withFamily(long changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, changed, queued, counts, timeoutMs);
     }
 
-    /** The same with another delay. */
     Origin withDelayMs(long changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, changed, family, queued, counts, timeoutMs);
     }
 
-    /** The same, started into a queue; null for none. */
     Origin withQueued(@Nullable Queued changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, changed, counts, timeoutMs);
     }
 
-    /** The same with other counts. */
     Origin withCounts(Map<String, Long> changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed, timeoutMs);
     }
 
-    /** The same with a re-encrypted first input, unless that is {@link Outcome.Reencrypted#UNCHANGED}. */
+    /** Returns a copy with a re-encrypted first input, unless that is {@link Outcome.Reencrypted#UNCHANGED}. */
     Origin withReencryptedStartInput(byte[] changed) {
       return changed.length == 0
           ? this
@@ -145,32 +145,31 @@ public record RunInfo(
           : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts, timeoutMs);
     }
 
-    /** The same with other headers. */
     Origin withHeaders(Map<String, String> changed) {
       return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts, timeoutMs);
     }
   }
 
   /**
-   * How a run came through a queue.
+   * The queue entry with which a run was started.
    *
-   * @param ticket its number there, in the order of starts
-   * @param timeoutMs how long it may take once it begins, {@link Origin#NO_DEADLINE} if that is not limited
+   * @param ticket its sequence number in the queue, in start order
+   * @param timeoutMs the run timeout, counted from dispatch; {@link Origin#NO_DEADLINE} if there is none
    */
   public record Queued(QueueEntry entry, long ticket, long timeoutMs) {}
 
-  /** A run with its input. */
+  /** Creates a record that includes the input. */
   public RunInfo(
       long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs, Origin origin, int format, int ownerSlot) {
     this(run, slot, workflowId, type, version, input, startedMs, origin, format, ownerSlot, COMPLETE);
   }
 
-  /** A run that a client has started in a group of the first format. */
+  /** Creates the record of a run that a client started in format 1. */
   public RunInfo(long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs) {
     this(run, slot, workflowId, type, version, input, startedMs, Origin.CLIENT, Format.FIRST, slot);
   }
 
-  /** The same run with a deadline: the time of one that waits in a queue counts from when it begins. */
+  /** Returns a copy with a deadline. The timeout of a queued run starts when it is dispatched. */
   RunInfo withDeadlineMs(long deadlineMs) {
     return new RunInfo(run, slot, workflowId, type, version, input, startedMs, origin.withDeadlineMs(deadlineMs), format, ownerSlot, omittedInputBytes);
   }
@@ -211,31 +210,31 @@ public record RunInfo(
     return input.length + (first == null ? 0 : first.length);
   }
 
-  /** The number under which its children stand. */
+  /** Returns the run number under which this run's children are stored. */
   public long family() {
     return origin.family == Origin.NOBODY ? run : origin.family;
   }
 
-  /** Whether the run that this one repeats from a position has begun {@code child}. */
+  /** Whether {@code child} was started by the run from which this one was restarted. */
   public boolean repeats(RunInfo child) {
     long before = origin.restartOf;
     long parent = child.origin.parent;
     if (before == Origin.NOBODY || parent == Origin.NOBODY) {
       return false;
     }
-    // Under a family stand the children of several runs: their numbers tell who was there when they began.
+    // A family has the children of several runs. Run numbers increase, so they show which run started a child.
     return origin.family == Origin.NOBODY
         ? parent == before
         : parent == origin.family && origin.previous == before && child.run > before && child.run < run;
   }
 
-  /** What the id was started with: the input of the first of the runs that continue one another. Not to be changed. */
+  /** Returns the input of the first run in this chain of continuations; must not be modified. */
   public byte[] startInput() {
     byte[] first = origin.startInput();
     return first == null ? input() : first;
   }
 
-  /** For which time a schedule has started it, which the id tells; empty if none has. */
+  /** Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run. */
   public Optional<Instant> dueTime() {
     String before = idOf(origin.schedule(), "");
     return origin.schedule().isEmpty() || !workflowId.startsWith(before)
@@ -243,12 +242,12 @@ public record RunInfo(
         : Optional.of(Instant.parse(workflowId.substring(before.length())));
   }
 
-  /** The id of the run that a schedule starts for a time. */
+  /** Returns the workflow ID of the run that a schedule starts for a due time. */
   static String idOf(String schedule, Object time) {
     return schedule + "@" + time;
   }
 
-  /** Whether a start with this type and input means this run, as far as that can be told without keys. */
+  /** Compares a start request's type and input with this run's, as far as is possible without encryption keys. */
   public Envelopes.Comparison compareStart(String otherType, byte[] otherInput) {
     return type.equals(otherType) ? Envelopes.compare(startInput(), otherInput) : Envelopes.Comparison.DIFFERENT;
   }
@@ -269,7 +268,7 @@ public record RunInfo(
   }
 
   /**
-   * Refuses a workflow id that is empty, too long, or no text.
+   * Rejects a workflow ID that is empty, too long or not valid Unicode.
    *
    * @throws RefusedException with code {@code BAD_REQUEST}
    */
@@ -279,7 +278,7 @@ public record RunInfo(
       throw refused("a workflow id has 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(id)) {
-      // It would be stored as another id, the one with a question mark in its place.
+      // UTF-8 encoding would replace the surrogate with a question mark, and so store a different ID.
       throw refused("a workflow id is text, but \"" + id + "\" holds half of a surrogate pair");
     }
   }

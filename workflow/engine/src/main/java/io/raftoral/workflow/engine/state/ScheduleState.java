@@ -12,17 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules as part of the state machine. Exactly one start a time: a schedule knows which time it waits for, and moves
- * on in the same step in which the run of that time begins; a command for another time is late, and changes nothing.
+ * Applies schedule commands to the replicated state. Each due time starts at most one run: a schedule stores its next
+ * due time and advances it atomically with the start. A command for any other time is stale and changes nothing.
  *
- * <p>When a schedule is due is computed by the node that proposes it, and stands in the command: time zones change with
- * the release of Java, which need not be the same on all nodes.
+ * <p>The proposer computes due times and puts them in the command, because time zone rules depend on the Java release,
+ * which may differ between nodes.
  */
 final class ScheduleState {
-  /** How many there may be. Part of the state machine: it is the same on every node. */
+  /** The maximum number of schedules. Part of the state machine: it must be the same on every node. */
   static final int MAX_SCHEDULES = 10_000;
 
-  /** How many times of one schedule may wait for the run before to end. */
+  /** The maximum number of due times that a schedule buffers while its previous run is open. */
   static final int MAX_WAITING = 1_000;
 
   private final StateWriter writer;
@@ -86,7 +86,7 @@ final class ScheduleState {
     writer.events.add(new Applied.Requested(wanted.id(), c.requestId(), reception));
   }
 
-  /** A schedule that is to do something else from now on, and has come as far as it has. */
+  /** Returns the schedule with its new definition and its existing progress. */
   private Schedule changed(Schedule known, Schedule wanted) {
     Schedule.Progress before = known.progress();
     Schedule.Progress after = before.versioned(wanted.progress().version());
@@ -110,7 +110,7 @@ final class ScheduleState {
     if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
       return changed;
     }
-    // It has come under the old times, and what was proposed for it speaks of these: that is late now.
+    // The schedule is due under its old timing. A proposal for that time is now stale, so handle it here.
     boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
     return missed ? changed.with(after.skipped(1)) : fire(changed, dueMs);
   }
@@ -157,7 +157,7 @@ final class ScheduleState {
     writer.events.add(new Applied.Requested(c.id(), c.requestId(), Applied.Reception.ACCEPTED));
   }
 
-  /** Whether the change was made already: a client repeats what it has heard nothing of. */
+  /** Whether the change is already in effect, as when a client retries after a lost response. */
   private boolean isDone(Command.ChangeSchedule c, Schedule schedule) {
     return switch (c.action()) {
       case PAUSE -> schedule.progress().paused();
@@ -172,7 +172,7 @@ final class ScheduleState {
     };
   }
 
-  /** The time of a schedule has come: it moves on, and the run of that time begins unless the policy says otherwise. */
+  /** Advances a due schedule and starts a run, subject to its catch-up window and overlap policy. */
   void due(Command.ScheduleDue d) {
     Schedule schedule = writer.schedule(d.id());
     if (schedule == null || schedule.progress().nextMs() != d.dueMs() || writer.clockMs() < d.dueMs()) {
@@ -184,12 +184,14 @@ final class ScheduleState {
     put(schedule, missed ? moved.with(moved.progress().skipped(1 + d.leftOut())) : fire(moved, d.dueMs()));
   }
 
-  /** The first format has no place for it, and all nodes have to store the same. */
+  /**
+   * Records the last elapsed due time, except in format 1: it has no such field, and all nodes must store the same.
+   */
   private Schedule.Progress passed(Schedule.Progress progress, long passedMs) {
     return writer.meta.format() == Format.FIRST ? progress : progress.passed(passedMs);
   }
 
-  /** The rules of its zone have changed. */
+  /** Moves the next due time after a change of time zone rules. */
   void retime(Command.RetimeSchedule r) {
     Schedule schedule = writer.schedule(r.id());
     if (schedule != null && schedule.progress().nextMs() == r.dueMs()) {
@@ -239,7 +241,7 @@ final class ScheduleState {
     return last == null ? null : writer.open(last);
   }
 
-  /** Begins the run of a time, unless there is one. */
+  /** Starts the run for a due time, unless it already exists. */
   private Schedule begin(Schedule schedule, long atMs) {
     String id = RunInfo.idOf(schedule.id(), Instant.ofEpochMilli(atMs));
     if (writer.info(id) != null) {
@@ -247,7 +249,7 @@ final class ScheduleState {
     }
     RunInfo.Origin origin = RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
     QueueEntry queue = schedule.queue();
-    // The run that has just given way to this one must not keep it out.
+    // First remove runs that just ended from their queues, so that they do not cause this one to be rejected.
     queues.leaveEnded();
     if (queue == null) {
       writer.begin(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
@@ -261,7 +263,7 @@ final class ScheduleState {
     return schedule.with(schedule.progress().started(atMs, id));
   }
 
-  /** Remembers how a run has ended; older formats have no place for it. */
+  /** Records how a scheduled run ended. Formats before 3 have no field for this. */
   private Schedule ended(Schedule schedule, RunInfo run) {
     RunHead head = writer.headOrNull(run.slot(), run.run());
     Instant due = run.dueTime().orElse(null);
@@ -270,7 +272,7 @@ final class ScheduleState {
         : schedule.with(schedule.progress().ended(new Schedule.End(due.toEpochMilli(), head.endedMs(), head.status())));
   }
 
-  /** Runs are over that schedules have started: the next ones may begin. */
+  /** Records the ends of scheduled runs and starts buffered runs. */
   void ended(List<RunInfo> runs) {
     for (RunInfo run : runs) {
       Schedule schedule = writer.schedule(run.origin().schedule());
@@ -279,7 +281,7 @@ final class ScheduleState {
       }
       Schedule now = ended(schedule, run);
       boolean moved = !now.equals(schedule);
-      // One whose id is taken does not hold up the others.
+      // A due time whose workflow ID is in use starts nothing, and must not block later ones.
       while (running(now) == null && !now.progress().waiting().isEmpty()) {
         List<Long> waiting = new ArrayList<>(now.progress().waiting());
         long atMs = waiting.removeFirst();

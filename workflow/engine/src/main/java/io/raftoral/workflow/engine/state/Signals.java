@@ -17,22 +17,24 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What comes to a run from outside: signals, updates, requests to end.
+ * Applies external requests to runs: signals, updates, cancellation, termination and timeouts.
  *
- * <p>A request takes effect once, however often it is sent and whichever node leads by then: a run remembers the ids of its
- * requests as long as it is kept itself. This stands where other systems have sessions: there is nothing to open, to renew or
- * to lose. A run that goes on as a new one hands its requests over: all of its own to the next one, and of those that came
- * before it the newest {@value #MAX_CARRIED} of the last {@value #CARRIED_MS} ms to all that follow. So a run that continues
- * every few milliseconds neither forgets a request whose client still repeats it, nor drags all of them along for ever.
+ * <p>A request takes effect once, regardless of retries and leader changes, because a run stores its request IDs for
+ * as long as the run is retained. This replaces client sessions: there is nothing to open, renew or lose.
+ *
+ * <p>After continue-as-new, the next run recognizes all requests of its direct predecessor. In addition, the newest
+ * {@value #MAX_CARRIED} requests of the last {@value #CARRIED_MS} ms are copied from run to run. A workflow that
+ * continues every few milliseconds therefore neither forgets a request that is still being retried nor accumulates
+ * requests forever.
  */
 final class Signals {
-  /** How many signals may wait in one run's inbox. Part of the state machine: it is the same on every node. */
+  /** The capacity of a run's inbox. Part of the state machine: it must be the same on every node. */
   static final int MAX_PENDING = 10_000;
 
-  /** How long requests are handed on from run to run, on the group's clock: longer than any client tries. */
+  /** How long request IDs are copied from run to run, on the group's clock. Longer than any client retries. */
   static final long CARRIED_MS = 600_000;
 
-  /** How many requests are handed on at most. */
+  /** The maximum number of request IDs that are copied to the next run. */
   static final int MAX_CARRIED = 1_000;
 
   private final StateWriter writer;
@@ -43,22 +45,22 @@ final class Signals {
 
   // -------------------------------------------------------------------------------------------- requests
 
-  /** Whether a request was applied to a run, or to the one that it continues. */
+  /** Whether a request was already applied to a run or to its predecessor. */
   boolean knows(RunInfo info, String requestId) {
     return writer.request(info, requestId).known();
   }
 
-  /** What to say of a request whose id the run knows. */
+  /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
   Applied.Reception again(RunInfo info, String requestId, int print) {
     return RequestPrint.differ(writer.request(info, requestId).print(), print) ? Applied.Reception.REUSED : Applied.Reception.KNOWN;
   }
 
-  /** Whether a request is meant for a run whose place another one has taken, other than by continuing it. */
+  /** Whether the target run has been replaced by a run that does not continue it. */
   private boolean isReplaced(RunInfo newest, long meant) {
     return meant != Command.ANY_RUN && !writer.continues(newest, meant);
   }
 
-  /** A request is applied to a run; {@code deed} says who has made it, null if that is not kept. */
+  /** Records that a request was applied to a run. {@code deed} is its audit entry, or null. */
   void remember(RunInfo info, String requestId, Stored.@Nullable Deed deed, int print) {
     int kept = writer.meta.format() >= Format.THIRD ? print : RequestPrint.UNKNOWN;
     put(info, requestId, new Stored.Request(writer.clockMs(), Stored.Request.HERE, null, deed, kept));
@@ -68,7 +70,7 @@ final class Signals {
     writer.put(writer.keys.request(info.slot(), info.run(), requestId), Stored.request(request));
   }
 
-  /** A run goes on as a new one, which remembers what matters of the old one's requests. */
+  /** Copies the recent request IDs of a run to its successor. */
   void carryRequests(RunInfo from, RunInfo to) {
     TreeMap<String, Stored.Request> known = new TreeMap<>();
     writer.each(
@@ -110,30 +112,30 @@ final class Signals {
     writer.events.add(new Applied.Requested(s.workflowId(), s.requestId(), reception));
   }
 
-  /** Puts a signal into the run's inbox, where it gets the next number. */
+  /** Appends a signal to the run's inbox under the next sequence number. */
   private void deliver(OpenRun run, InboxEntry entry) {
     run.asks(run.asks().added());
     writer.put(writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()), Stored.inbox(entry));
     remember(run.info, entry.requestId(), null, RequestPrint.of(entry.update(), entry.name(), entry.value()));
   }
 
-  /** A run takes over what another one was sent. */
+  /** Delivers signals that were sent to an earlier run. */
   void redeliver(OpenRun run, List<InboxEntry> entries) {
     entries.forEach(entry -> deliver(run, entry));
   }
 
-  /** Whether a signal waits in the inbox. */
+  /** Whether a signal is still in the inbox. */
   boolean waits(OpenRun run, long sequence) {
     return writer.get(writer.keys.inbox(run.info.slot(), run.info.run(), sequence)) != null;
   }
 
-  /** A signal was received. */
+  /** Removes a received signal from the inbox. */
   void received(OpenRun run, long sequence) {
     run.asks(run.asks().received());
     writer.delete(writer.keys.inbox(run.info.slot(), run.info.run(), sequence));
   }
 
-  /** An update has its answer. */
+  /** Stores the response to an update. */
   void answered(OpenRun run, Outcome.Answered answer) {
     Stored.Request asked = writer.request(run.info.slot(), run.info.run(), answer.requestId());
     put(
@@ -144,8 +146,8 @@ final class Signals {
   }
 
   /**
-   * What the old run has not received is the new one's, and so is the wish that it ends, if its code did not hear of that:
-   * nothing that was accepted is lost when a run continues as a new one.
+   * Transfers pending signals and an unobserved cancellation to a run's continuation, so that continue-as-new loses no
+   * accepted request.
    *
    * @param reencrypted replaces the values of pending signals, by their numbers in the old run's inbox
    */
@@ -164,7 +166,7 @@ final class Signals {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------- ends
+  // -------------------------------------------------------------------------------------------- ending runs
 
   void cancel(Command.Cancel c) {
     int print = RequestPrint.of(c.terminate() ? "terminate" : "cancel");
@@ -174,7 +176,7 @@ final class Signals {
     if (info == null) {
       reception = Applied.Reception.NO_RUN;
     } else if (knows(info, c.requestId())) {
-      // Perhaps it has ended the run: then that is what the repeated request wants to hear, not that the run is over.
+      // The first attempt may have ended the run. Its retry must then report success, not that the run has ended.
       reception = again(info, c.requestId(), print);
     } else if (isReplaced(info, c.run())) {
       reception = Applied.Reception.REPLACED;
@@ -194,7 +196,7 @@ final class Signals {
 
   void askToEnd(OpenRun run, String reason) {
     if (writer.waits(run)) {
-      // It has no code yet that could hear of it.
+      // A queued run has no running code that could observe the cancellation.
       stop(run, RunStatus.CANCELLED, reason);
       return;
     }
@@ -216,7 +218,10 @@ final class Signals {
     }
   }
 
-  /** Ends a run from outside: its journal says so in its last position, which no incarnation has produced. */
+  /**
+   * Ends a run externally and applies its children's parent-close policies. The last journal position records the end,
+   * authored by no incarnation.
+   */
   void stop(OpenRun run, RunStatus status, String reason) {
     String type =
         switch (status) {
@@ -228,7 +233,7 @@ final class Signals {
     closeChildren(run);
   }
 
-  /** Ends a run from outside, and leaves its children alone. */
+  /** Ends a run externally without affecting its children. */
   void end(OpenRun run, RunStatus status, Result result) {
     writer.change(run);
     RunInfo info = run.info;
@@ -244,7 +249,7 @@ final class Signals {
     writer.end(run, status, result, "");
   }
 
-  /** The run is over: what becomes of its open children was said when they were started. */
+  /** Applies the parent-close policy of each open child of a run that has ended. */
   void closeChildren(OpenRun parent) {
     RunInfo.Origin origin = parent.info.origin();
     if (parent.mayHaveChildren() || origin.restartOf() != RunInfo.Origin.NOBODY || origin.family() != RunInfo.Origin.NOBODY) {
@@ -260,7 +265,7 @@ final class Signals {
     long before = parent.origin().restartOf();
     RunInfo repeated = before == RunInfo.Origin.NOBODY ? null : writer.info(parent.slot(), before);
     if (repeated != null) {
-      // Those of the run that it has repeated were its own.
+      // A restarted run is also responsible for the children of its source run.
       closeChildren(repeated);
     }
     String reason = "its parent " + parent.workflowId() + " ended";

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** How runs begin: for a client, as a child, in place of one that continues, and from a position of an earlier one. */
+/** Applies the commands and outcomes that create runs: client starts, children, continue-as-new and restarts. */
 final class Starts {
   private final StateWriter writer;
   private final Signals signals;
@@ -27,9 +27,9 @@ final class Starts {
     timeouts = new RunTimeouts(writer);
   }
 
-  // --------------------------------------------------------------------------------------------- clients
+  // ------------------------------------------------------------------------------------------ client starts
 
-  /** An id stands for one run: starting it again finds that run. */
+  /** Starts a run, or reports the existing run of the workflow ID. */
   void start(Command.Start start) {
     RunInfo found = withInput(writer.info(start.workflowId()));
     if (found == null) {
@@ -39,7 +39,10 @@ final class Starts {
     }
   }
 
-  /** The run before may give way to a new one, and either gets the signal. */
+  /**
+   * Starts a run if the ID is free or its reuse policy allows it. The signal goes to the new run, or to an existing
+   * one with the same type and input.
+   */
   void startAgain(Command.StartAgain again) {
     Command.Start start = again.start();
     RunInfo found = withInput(writer.info(start.workflowId()));
@@ -52,7 +55,7 @@ final class Starts {
       }
       RunInfo begun = begin(start, again.queue());
       if (found != null) {
-        // An older request that is repeated means a run before this one.
+        // A retry of an older request refers to an earlier run and must still be deduplicated.
         signals.carryRequests(found, begun);
       }
       request(again, begun);
@@ -83,7 +86,7 @@ final class Starts {
 
   private boolean givesWay(RunInfo found, IdReuse reuse) {
     if (writer.mayBeAwaited(found) || writer.open(found) != null) {
-      // The parent of a child would take the new run's result for its own.
+      // The parent of a child would mistake the new run's result for its child's.
       return false;
     }
     return switch (reuse) {
@@ -93,23 +96,24 @@ final class Starts {
     };
   }
 
-  /** The run remembers that it was asked for, if it can still be asked. */
+  /** Delivers the start's signal, or else records its request ID if the run is open. */
   private void request(Command.StartAgain again, RunInfo info) {
     if (!again.signal().isEmpty()) {
       signals.signal(
           new Command.Signal(
               again.timeMs(), info.workflowId(), again.requestId(), again.signal(), again.value(), false, Command.ANY_RUN, again.strict(), ""));
     } else if (writer.open(info) != null && !(again.queue() != null && again.reuse() == IdReuse.NEVER)) {
-      // A start into a queue that is repeated finds its run by the id alone, unless that may be used again.
+      // A retried start in a queue needs no record unless the ID may be reused: the workflow ID finds the run.
       signals.remember(info, again.requestId(), null, RequestPrint.of("start"));
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- runs
+  // ----------------------------------------------------------------------------- children and continuations
 
   /**
-   * A child begins together with the checkpoint that says so; if its id is in use, the parent will find that. One that is over, and
-   * was begun by the run that the parent repeats, makes room.
+   * Starts a child atomically with the checkpoint that records it. If the ID is in use, nothing is started, which the
+   * parent detects later. The exception is a finished child of the run from which the parent was restarted: it is
+   * replaced.
    */
   void child(OpenRun parent, Outcome.ChildStart child) {
     RunInfo taken = writer.info(child.workflowId());
@@ -132,7 +136,7 @@ final class Starts {
               timeouts.stored(child.timeoutMs()));
       QueueEntry queue = child.queue();
       if (queue == null || queues.find(queue.queue()) == null) {
-        // One that was deleted just now holds nobody up.
+        // If the queue was just deleted, the child starts immediately.
         writer.begin(child.workflowId(), child.type(), child.version(), child.input(), origin);
       } else {
         RunInfo.Queued place = queues.ticket(queue, child.timeoutMs());
@@ -142,7 +146,7 @@ final class Starts {
     }
   }
 
-  /** A run that has ended goes on as a new one, with what it has not received. */
+  /** Starts the continuation of a run that continued as new, and transfers its pending signals. */
   void continuation(OpenRun run, Outcome.Ended ended, byte[] input) {
     RunInfo info = writer.withInput(run.info);
     int version = ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
@@ -159,9 +163,9 @@ final class Starts {
   // ------------------------------------------------------------------------------------------- restarts
 
   /**
-   * Restarts a workflow from a position: a new run of the same id begins with the first part of the journal of the run before.
-   * The command carries that part: the applier would find in its own store only what was written before the present batch, and
-   * batches differ from node to node.
+   * Restarts a workflow from a position: a new run with the same ID starts with a prefix of the source run's journal.
+   * The command carries that prefix, because the store has only what was written before the current batch, and batch
+   * boundaries differ between nodes.
    */
   void restart(Command.Restart r) {
     RunInfo source = withInput(writer.info(r.workflowId()));
@@ -174,7 +178,7 @@ final class Starts {
     } else if (source.run() != r.source()) {
       reception = Applied.Reception.REPLACED;
     } else if (r.sent() != (open == null ? Command.Restart.OVER : open.asks().signals())) {
-      // The command brings the signals that the new run is to have. One that came after it was made would be lost.
+      // The command carries the new run's signals. A signal that arrived after it was prepared would be lost.
       reception = Applied.Reception.MOVED_ON;
     } else {
       restart(r, source, open);
@@ -186,7 +190,7 @@ final class Starts {
   private void restart(Command.Restart r, RunInfo source, @Nullable OpenRun open) {
     boolean runs = open != null && !writer.waits(open);
     if (open != null) {
-      // As if it had continued as a new run: callers that wait for the end go on waiting, and its children go on.
+      // End it like a continue-as-new: callers keep waiting for the result, and its children keep running.
       signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()));
     }
     byte[] input = r.input().length == 0 ? source.input() : r.input();
@@ -197,12 +201,12 @@ final class Starts {
             .withTimeoutMs(timeouts.inherited(source))
             .continuing(source)
             .withReencryptedStartInput(source.origin().startInput() == null ? r.input() : r.startInput())
-            // So the run that has started them is kept as long as this one is.
+            // This retains the run that started the children for as long as the new run is retained.
             .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NOBODY : source.family())
             .withRestartOf(source.run())
-            // The timer before its code is the first position, if any is kept.
+            // The start delay is the first journal position, so it applies only if any position is copied.
             .withDelayMs(r.parts().stream().allMatch(part -> part.outcomes().isEmpty()) ? 0 : source.origin().delayMs());
-    // One that runs hands on its place in a queue; all others wait for one again.
+    // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued again.
     RunInfo.Queued again = runs ? null : queues.ticketAgain(source, origin.timeoutMs());
     if (!runs) {
       origin = origin.withQueued(again);
@@ -220,14 +224,14 @@ final class Starts {
     if (again != null) {
       queues.enter(run, again);
     } else {
-      // Not as a start: its threads have to know from the first moment what is in the journal.
+      // Report a wake-up, not a start: the run's threads must know from the beginning that the journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head()));
     }
   }
 
   private void copy(OpenRun run, Command.Restart.Part part) {
     RunInfo info = run.info;
-    // No incarnation has computed what is there: the next one has read it.
+    // Copied outcomes belong to no incarnation, so the next one must read them from the journal.
     Author nobody = new Author(writer.entryTerm, 0);
     BranchHead head = run.branch(part.branch());
     for (int i = 0; i < part.outcomes().size(); i++) {

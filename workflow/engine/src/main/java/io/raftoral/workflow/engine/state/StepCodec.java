@@ -21,9 +21,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The few messages that every step of a workflow takes, written and read without protoc's builders, which cost a step a tenth of its
- * processor time and a third of what it allocates. The bytes are the same. What is seldom, or is not laid out as expected, is left to
- * protoc's classes: the methods that may do so return null then.
+ * A fast codec for the few messages that every workflow step needs. It produces the same bytes as the generated
+ * protobuf builders, which would account for a tenth of a step's CPU time and a third of its allocation. For rare
+ * messages and unexpected layouts its methods return null, and the caller falls back to the generated classes.
  */
 final class StepCodec {
   private StepCodec() {}
@@ -196,12 +196,13 @@ final class StepCodec {
         name, attempt, value, arguments.length == 0 ? ArgumentPrints.UNKNOWN : arguments, input.length == 0 ? Outcome.EffectDone.NO_INPUT : input, Map.of());
   }
 
-  // ---------------------------------------------------------------------------------------- the journal
+  // ------------------------------------------------------------------------------------------------ journal
 
   /**
-   * A record of the journal: outcomes of consecutive positions, by one author.
+   * Prepares a journal record: outcomes at consecutive positions, by one author.
    *
-   * @param stepped the run as it is after them, if they are a step; else null
+   * @param stepped the run after these outcomes if they are a plain step, which does not rewrite its head; otherwise
+   *     null
    */
   static FieldsOut record(Author author, long timeMs, List<ByteString> outcomes, @Nullable OpenRun stepped) {
     return FieldsOut.counted(
@@ -216,7 +217,7 @@ final class StepCodec {
         });
   }
 
-  // ---------------------------------------------------------------------------------------- their parts
+  // ---------------------------------------------------------------------------------------- nested messages
 
   private static void run(FieldsOut out, int field, long run, int slot) throws IOException {
     int ref = out.begin(field);

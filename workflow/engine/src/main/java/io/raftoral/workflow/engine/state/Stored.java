@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Records as they stand in the store, and what commands have in common with them. */
+/** Encodes and decodes the records in the state store, and the messages that they share with commands. */
 final class Stored {
   private Stored() {}
 
@@ -40,7 +40,7 @@ final class Stored {
     }
   }
 
-  /** Parses without copying: byte strings in the message share these bytes, which are never changed. */
+  /** Parses without copying: byte strings in the message alias {@code bytes}, which must never be modified. */
   static <M> M parse(Parser<M> parser, ByteString bytes) throws InvalidProtocolBufferException {
     CodedInputStream in = bytes.newCodedInput();
     in.enableAliasing(true);
@@ -49,12 +49,12 @@ final class Stored {
     return message;
   }
 
-  /** Sets {@code key} to {@code record}, which is written into the batch and nowhere before. */
+  /** Sets {@code key} to {@code record}, which is serialized directly into the batch. */
   static void put(StateStore.Batch batch, byte[] key, FieldsOut record) {
     batch.put(key, record.sizeBytes(), record::write);
   }
 
-  // ----------------------------------------------------------------------------------------- the group
+  // ------------------------------------------------------------------------------------------ group records
 
   static byte[] meta(Meta meta) {
     ConfState members = meta.applied().confState();
@@ -104,7 +104,7 @@ final class Stored {
         meta.getClusterId());
   }
 
-  /** What a node has announced; a command has the id of its request as well. */
+  /** Encodes a node's announcement. For a command, the caller adds the request ID. */
   static WorkflowProto.Announce.Builder node(Command.NodeTypes node) {
     WorkflowProto.Announce.Builder builder =
         WorkflowProto.Announce.newBuilder().setNode(node.node()).setName(node.name());
@@ -129,7 +129,7 @@ final class Stored {
         node.getTypesList().stream().map(Stored::type).toList());
   }
 
-  // --------------------------------------------------------------------------------------------- a run
+  // -------------------------------------------------------------------------------------------- run records
 
   static byte[] info(RunInfo info) {
     WorkflowProto.RunInfo.Builder builder =
@@ -207,14 +207,14 @@ final class Stored {
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot());
   }
 
-  /** What effects have counted, in the order in which the map has it. */
+  /** Encodes effect counters in the map's iteration order. */
   static List<WorkflowProto.Count> counts(Map<String, Long> counts) {
     return counts.entrySet().stream()
         .map(each -> WorkflowProto.Count.newBuilder().setName(each.getKey()).setAmount(each.getValue()).build())
         .toList();
   }
 
-  /** The opposite. */
+  /** Decodes effect counters, keeping their order. */
   static Map<String, Long> counts(List<WorkflowProto.Count> counts) {
     if (counts.isEmpty()) {
       return Map.of();
@@ -277,9 +277,10 @@ final class Stored {
   }
 
   /**
-   * A head as it is after the last record of the main branch's journal: steps change a run without its head being written.
+   * Brings a stored head up to date with the last record of the main branch's journal. This is needed because plain
+   * steps change a run without rewriting its head.
    *
-   * @param last the position of the record
+   * @param last the record's last position
    */
   static RunHead after(RunHead head, long last, byte[] bytes) {
     WorkflowProto.JournalRecord record = parse(WorkflowProto.JournalRecord.parser(), bytes);
@@ -329,9 +330,9 @@ final class Stored {
         head.hasTimerDeadlineMs() ? head.getTimerDeadlineMs() : BranchHead.NO_TIMER);
   }
 
-  // ------------------------------------------------------------------------------------- what it holds
+  // ---------------------------------------------------------------------------- journal, inbox and requests
 
-  /** The entries of a record that are in {@code [from, to)}, at most {@code limit}; {@code last} is its last position. */
+  /** Decodes up to {@code limit} of a record's entries in {@code [from, to)}. {@code last} is its last position. */
   static List<JournalEntry> journal(long last, byte[] bytes, long from, long to, int limit) {
     WorkflowProto.JournalRecord record = parse(WorkflowProto.JournalRecord.parser(), bytes);
     long first = last - record.getOutcomeCount() + 1;
@@ -370,27 +371,27 @@ final class Stored {
   }
 
   /**
-   * A request that was applied.
+   * The deduplication record of an applied request.
    *
-   * @param appliedMs when, on the group's clock
-   * @param run of the same workflow id that was asked, and has the answer; {@link #HERE} if it is this one
-   * @param answer of an update, null as long as it has none
-   * @param deed what somebody has done with it, null if it was not told who
+   * @param appliedMs when it was applied, on the group's clock
+   * @param run the run of the same workflow ID that received the request and stores the response, or {@link #HERE}
+   * @param answer the response to an update; null until there is one
+   * @param deed the audit entry; null if the request named no requester
    * @param print its {@link RequestPrint}
    */
   record Request(long appliedMs, long run, @Nullable Result answer, @Nullable Deed deed, int print) {
-    /** The run that the record is kept with. */
+    /** Refers to the run with which the record is stored. */
     static final long HERE = 0;
 
-    /** The same as another run has it to remember. */
+    /** Returns the copy that a later run stores, which points to the run that received the request. */
     Request heldBy(long holder) {
       return new Request(appliedMs, run == HERE ? holder : run, null, null, print);
     }
   }
 
-  /** What somebody has done to a run: what kind of request it was, what about, and who. */
+  /** The audit entry of a request to a run: its kind, its subject (a signal name or a reason) and the requester. */
   record Deed(String kind, String about, String by) {
-    /** Null if it is not told who. */
+    /** Returns an entry, or null if the requester is empty. */
     static @Nullable Deed of(String kind, String about, String by) {
       return by.isEmpty() ? null : new Deed(kind, about, by);
     }
@@ -436,7 +437,7 @@ final class Stored {
     return parse(WorkflowProto.VariableRef.parser(), bytes);
   }
 
-  // ------------------------------------------------------------------------------- parts of many records
+  // ---------------------------------------------------------------------------------------- shared messages
 
   static WorkflowProto.RunRef ref(Command.Ref run) {
     return WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot()).build();
