@@ -10,7 +10,7 @@ import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import io.raftoral.workflow.node.Measurements;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.examples.embed.EmbeddingExample.Order;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.node.Measured;
 import java.lang.reflect.Field;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.workflow.RandomWorkflows;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.OwnerTable;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
 import java.util.BitSet;
 import java.util.HashMap;

@@ -24,7 +24,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.payload.Envelopes;

@@ -7,7 +7,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.StateImage;
+import io.raftoral.workflow.engine.state.store.StateImage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.run.CrashStore;
+import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.util.List;
 
 /**

@@ -5,7 +5,7 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.run.RunMemory;
+import io.raftoral.workflow.engine.replica.RunMemory;
 
 /** Gives the nodes of some plans a memory budget for only a few runs, and checks that they keep it. */
 final class MemoryPressure {

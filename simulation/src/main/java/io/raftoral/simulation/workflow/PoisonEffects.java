@@ -8,7 +8,7 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.run.CrashStore;
+import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import java.nio.LongBuffer;
 import java.util.HashMap;

@@ -9,7 +9,7 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.util.HashMap;

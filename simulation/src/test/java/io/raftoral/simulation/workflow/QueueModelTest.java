@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.Lending;
+import io.raftoral.workflow.engine.state.model.Lending;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

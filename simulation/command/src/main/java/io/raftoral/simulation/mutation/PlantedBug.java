@@ -27,36 +27,36 @@ public enum PlantedBug {
       new Returns(Names.APPLIER, "fence", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
   NO_CHAIN(
       "an outcome is accepted whatever its author knew of the journal, also from a thread that was rebuilt too early",
-      new Returns(Names.APPLIER, "chain", 1), new CallAnswers(Names.RUN + "RunHost", "rebuildIfResolved", "resolved", 1)),
+      new Returns(Names.APPLIER, "chain", 1), new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "resolved", 1)),
   SECOND_INTENT(
       "a position takes a second intent, and whoever finds one proposes another",
-      new Returns(Names.APPLIER, "intentFree", 1), new CallAnswers(Names.RUN + "EffectSlot", "isRightDecided", "holdsIntent", 0)),
+      new Returns(Names.APPLIER, "intentFree", 1), new CallAnswers(Names.REPLICA + "EffectSlot", "isRightDecided", "holdsIntent", 0)),
   NO_OUTPUT_COMMIT(
-      "effects begin before what they rest on is committed", new Skips(Names.RUN + "BranchJournal", "outputCommit")),
+      "effects begin before what they rest on is committed", new Skips(Names.REPLICA + "BranchJournal", "outputCommit")),
   RIGHT_FOR_EVERYBODY(
-      "whoever finds an intent runs its at-most-once effect", new Returns(Names.RUN + "EffectSlot", "acquireExecution", 1)),
+      "whoever finds an intent runs its at-most-once effect", new Returns(Names.REPLICA + "EffectSlot", "acquireExecution", 1)),
   NO_REBUILD_BARRIER(
       "a thread is rebuilt while proposals of the old one are under way",
-      new CallAnswers(Names.RUN + "RunHost", "rebuildIfResolved", "resolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
+      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "resolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
   EFFECTS_AFTER_TRANSFER(
-      "effects go on while leadership is handed over", new Skips(Names.RUN + "EffectGuard", "handOver")),
+      "effects go on while leadership is handed over", new Skips(Names.REPLICA + "EffectGuard", "handOver")),
   ACTIVE_BEFORE_OWN_TERM_IS_APPLIED(
       "a leader is active before it has applied an entry of its own term",
       new ComparesEqual(Names.ENGINE + "WorkflowEngine", "activateIfDue", 1)),
   EFFECTS_WITHOUT_LEASE(
       "effects run whether there is a lease or not",
-      new Returns(Names.RUN + "EffectGuard", "leaseLeftNanos", Long.MAX_VALUE / 2)),
+      new Returns(Names.REPLICA + "EffectGuard", "leaseLeftNanos", Long.MAX_VALUE / 2)),
   LOOK_AGAIN_AND_BELIEVE(
       "effects go on after the lease although nobody answers that this node still leads",
-      new Returns(Names.RUN + "EffectGuard", "isUnanswered", 0)),
+      new Returns(Names.REPLICA + "EffectGuard", "isUnanswered", 0)),
   DEPOSED_THREADS_GO_ON(
       "a thread that acted is kept when its node is deposed",
-      new CallAnswers(Names.RUN + "RunHost", "deactivate", "hasActed", 0)),
+      new CallAnswers(Names.REPLICA + "RunHost", "deactivate", "hasActed", 0)),
   SHADOWS_RUN_EFFECTS(
       "followers act as if they were active",
-      new Returns(Names.RUN + "RunHost", "isActive", 1), new Returns(Names.RUN + "EffectGuard", "tryStart", 1)),
+      new Returns(Names.REPLICA + "RunHost", "isActive", 1), new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
-      "an outcome of another thread confirms one's own", new CallAnswers(Names.RUN + "RunHost", "advanced", "isBy", 1)),
+      "an outcome of another thread confirms one's own", new CallAnswers(Names.REPLICA + "RunHost", "advanced", "isBy", 1)),
   // Workflows with owners.
   FORMER_OWNER_COUNTS(
       "an outcome is accepted from an owner whose epoch is over", Profile.OWNERS, new Returns(Names.APPLIER, "fence", 1)),
@@ -102,7 +102,7 @@ public enum PlantedBug {
       new Returns(Names.ENGINE + "EngineRequests", "isHeard", 1)),
   GIVEN_BESIDE_AN_EFFECT(
       "workflows are given away while side effects of them run",
-      Profile.OWNERS, new CallAnswers(Names.RUN + "Gifts", "busy", "hasEffectUnderWay", 0), new Skips(Names.RUN + "EffectGuard", "removeBusy")),
+      Profile.OWNERS, new CallAnswers(Names.LIFECYCLE + "Gifts", "busy", "hasEffectUnderWay", 0), new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
   APPENDED_A_TERM_LATE(
       "what an owner has brought to one leader is appended by a later one", new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),
   SENT_AGAIN_AT_ONCE(
@@ -114,7 +114,7 @@ public enum PlantedBug {
   // Upgrades: what the group's format does not have yet, and what it has no longer.
   SCHEDULE_FIELD_TOO_EARLY(
       "schedules are stored with a field that nodes of the older release leave out",
-      new CallAnswers(Names.ENGINE + "state.ScheduleState", "passed", "format", 2)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "passed", "format", 2)),
   HEADERS_TOO_EARLY(
       "runs get headers before every node can store them", new CallAnswers(Names.ENGINE + "Commands", "headers", "format", 2)),
   CONTINUED_IDS_TOO_EARLY(
@@ -123,18 +123,18 @@ public enum PlantedBug {
   OLD_TIMERS_STAY(
       "the index of timers, which newer formats do not have, is not removed with the old format",
       new CallAnswers(Names.STATE_WRITER, "raise", "deleteRange", 0)),
-  START_TWICE("a start does not look whether its id is taken", new CallAnswers(Names.ENGINE + "state.Starts", "start", "info", 0)),
+  START_TWICE("a start does not look whether its id is taken", new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
   OVERLAP_IGNORED(
       "a schedule does not look whether the run before is over",
-      new CallAnswers(Names.ENGINE + "state.ScheduleState", "fire", "running", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "fire", "running", 0)),
   QUEUE_NEVER_FULL(
-      "a queue does not look how many of its runs have not ended", new Returns(Names.ENGINE + "state.LiveQueue", "isFull", 0)),
-  KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.LiveQueue", "admits", 1)),
+      "a queue does not look how many of its runs have not ended", new Returns(Names.ENGINE + "state.queue.LiveQueue", "isFull", 0)),
+  KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.queue.LiveQueue", "admits", 1)),
   QUEUE_ORDER_REVERSED("of a key's runs the last one begins first", new CallsOther(Names.QUEUE_LINES, "add", "addLast", "addFirst")),
   QUEUED_RUN_LOST("a run leaves its queue and is not woken", new CallAnswers(Names.QUEUE_STATE, "begin", "begins", 0)),
   QUEUED_RUN_DOUBLED(
-      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.Starts", "startAgain", "info", 0)),
-  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.LiveQueue", "nextMs", 0)),
+      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.apply.Starts", "startAgain", "info", 0)),
+  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.queue.LiveQueue", "nextMs", 0)),
   PRIORITY_IGNORED("every place goes to the oldest turn", new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
   PRIORITY_STARVES("no place goes to the oldest turn", new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
   KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "begin", "endTurn", 0)),
@@ -145,31 +145,31 @@ public enum PlantedBug {
   DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "refusalOf", "draining", "isTouched")),
   PURGE_IGNORED("runs that were purged go on waiting", new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
   PLACE_NOT_AWAITED(
-      "a side effect runs before it has a place of its queue", new Returns(Names.RUN + "Places$Asked", "isGiven", 1),
-      new Returns(Names.RUN + "Places$Asked", "isCurrent", 1)),
+      "a side effect runs before it has a place of its queue", new Returns(Names.LIMITER + "Places$Asked", "isGiven", 1),
+      new Returns(Names.LIMITER + "Places$Asked", "isCurrent", 1)),
   PLACES_LOST_TOO_EARLY(
       "a process loses the places of its side effects while it runs them", new Returns(Names.PLACE_STATE, "silenceMs", 600)),
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
-      new CallAnswers(Names.RUN + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
+      new CallAnswers(Names.LIMITER + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
   PLACE_PASSED_ON_TOO_LONG(
-      "a process goes on passing a place on that it has given back", new Returns(Names.RUN + "LentPlaces", "forget", 0)),
-  KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.LiveQueue", "countEffects")),
+      "a process goes on passing a place on that it has given back", new Returns(Names.LIMITER + "LentPlaces", "forget", 0)),
+  KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.queue.LiveQueue", "countEffects")),
   WAITING_TIMES_FORGOTTEN(
       "what waits for a run to end does not begin when it has",
-      new CallAnswers(Names.ENGINE + "state.ScheduleState", "ended", "schedule", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "ended", "schedule", 0)),
   MISSED_TIMES_FORGOTTEN(
       "of several times that came due in an outage a schedule makes up for the first one alone",
       new CallAnswers(Names.ENGINE + "schedule.Scheduler", "due", "catchUpMs", 0)),
   DELETED_SCHEDULE_STAYS_DUE(
-      "a schedule is deleted, and stays among those that are due", new OneCallAnswers(Names.ENGINE + "state.ScheduleState", "remove", "delete", 0, 0)),
+      "a schedule is deleted, and stays among those that are due", new OneCallAnswers(Names.ENGINE + "state.apply.ScheduleState", "remove", "delete", 0, 0)),
   SCHEDULE_STAYS_DUE(
       "a schedule moves on, and stays among those that are due",
-      new CallAnswers(Names.ENGINE + "state.ScheduleState", "put", "delete", 0)),
-  TIMERS_FIRE_EARLY("a timer does not look at the clock", new ComparesEqual(Names.RUN + "BranchWaits$Timer", "poll", 1)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "put", "delete", 0)),
+  TIMERS_FIRE_EARLY("a timer does not look at the clock", new ComparesEqual(Names.OPERATION + "BranchWaits$Timer", "poll", 1)),
   RETRY_WITHOUT_PROOF(
       "an at-most-once effect is tried again after any failure",
-      new Returns(Names.RUN + "EffectCall", "provesNotExecuted", 1)),
+      new Returns(Names.OPERATION + "EffectCall", "provesNotExecuted", 1)),
   STATE_CALLED_DURABLE_TOO_EARLY(
       "the log is compacted up to what is applied, durable or not",
       new ReadsOtherField(Names.ENGINE + "Durability", "durableIndex", "durableIndex", "writtenIndex")),
@@ -179,21 +179,21 @@ public enum PlantedBug {
   ID_FREE_TOO_EARLY("an id is free as soon as one of its runs is removed", new CallAnswers(Names.STATE_WRITER, "forget", "isNewest", 1)),
   RECORDS_LEFT_BEHIND("a run is removed, and its journal stays", new CallAnswers(Names.STATE_WRITER, "forget", "deleteRange", 0)),
   SLEEP_WITHOUT_A_LAST_LOOK(
-      "a thread sleeps on though something was applied since it looked", new ComparesEqual(Names.RUN + "BranchJournal", "hasNews", 1)),
+      "a thread sleeps on though something was applied since it looked", new ComparesEqual(Names.REPLICA + "BranchJournal", "hasNews", 1)),
   REQUEST_TO_END_IGNORED(
-      "a run does not learn that it is to end", new Returns(Names.RUN + "BranchScope", "pendingCancel", 0)),
+      "a run does not learn that it is to end", new Returns(Names.REPLICA + "BranchScope", "pendingCancel", 0)),
   REQUEST_TO_END_LOST_WITH_A_SNAPSHOT(
       "a replica whose state is replaced by a snapshot does not learn from it that its run is to end",
-      new CallAnswers(Names.RUN + "RunHost", "restored", "asked", 0)),
+      new CallAnswers(Names.REPLICA + "RunHost", "restored", "asked", 0)),
   WAITING_OVERLOOKS_REQUESTS(
-      "whoever waits for a time takes no signal or update", new CallAnswers(Names.RUN + "BranchWaits$Either", "poll", "next", 0)),
+      "whoever waits for a time takes no signal or update", new CallAnswers(Names.OPERATION + "BranchWaits$Either", "poll", "next", 0)),
   // The memory budget.
-  EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.RUN + "Residency", "setAlarm")),
-  FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.RUN + "RunHost", "end", "close", 0)),
+  EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.REPLICA + "Residency", "setAlarm")),
+  FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.REPLICA + "RunHost", "end", "close", 0)),
   // Quarantine.
   CRASHES_NEVER_QUARANTINE(
-      "a run that kills its process is tried again however often it does", new Returns(Names.RUN + "Suspect", "isQuarantined", 0)),
-  QUARANTINE_NEVER_ENDS("an operator's release leaves the run quarantined", new Skips(Names.RUN + "CrashGuard", "release")),
+      "a run that kills its process is tried again however often it does", new Returns(Names.QUARANTINE + "Suspect", "isQuarantined", 0)),
+  QUARANTINE_NEVER_ENDS("an operator's release leaves the run quarantined", new Skips(Names.QUARANTINE + "CrashGuard", "release")),
   // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
   LONG_SLEEP_KEEPS_ITS_PLACE(
       "a run keeps its place through a long sleep", Profile.QUEUES,
@@ -212,16 +212,16 @@ public enum PlantedBug {
       new CallAnswers(Names.QUEUE_STATE, "refusalOf", "waiting", 1)),
   CHILD_SKIPS_ITS_QUEUE(
       "a child begins without a place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.Starts", "child", "find", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "child", "find", 0)),
   SCHEDULE_OVERFILLS_ITS_QUEUE(
       "a queue that is full or drains takes the run of a schedule", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.ScheduleState", "begin", "refusal", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "begin", "refusal", 0)),
   RESTART_SKIPS_ITS_QUEUE(
       "a run that is restarted while it waits, or after its end, begins without a place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.Starts", "restart", "ticketAgain", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "ticketAgain", 0)),
   RESTART_GIVES_UP_ITS_PLACE(
       "a run that has begun waits again when it is restarted", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.Starts", "restart", "waits", 1)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "waits", 1)),
   NEW_RUN_HAS_NO_PLACE(
       "a run that continues as a new one gives its place to somebody else", Profile.QUEUES,
       new CallAnswers(Names.QUEUE_STATE, "leave", "goesOn", 0)),
@@ -230,10 +230,10 @@ public enum PlantedBug {
       new CallAnswers(Names.QUEUE_STATE, "leave", "putNew", 0)),
   EFFECTS_OUTRUN_THE_RATE(
       "a side effect that finds room does not look at the rate", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.LiveQueue", "hasRoom", "nextMs", 0)),
+      new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "hasRoom", "nextMs", 0)),
   PLACES_LENT_UNDER_A_RATE(
       "places are passed on in a queue that has a rate", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.LiveQueue", "lending", "rate", 0)),
+      new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "lending", "rate", 0)),
   EFFECT_JUMPS_THE_LINE(
       "a side effect that finds room goes before those that wait", Profile.QUEUES,
       new CallAnswers(Names.QUEUE_LINES, "beginsAtOnce", "hasTurns", 0)),
@@ -248,19 +248,19 @@ public enum PlantedBug {
       new ComparesEqual(Names.PLACE_STATE, "give", 1)),
   SLEEPER_GOES_TO_THE_END(
       "a side effect whose run has slept stands at the end of its line", Profile.QUEUES,
-      new Returns(Names.ENGINE + "state.KeptTurns", "find", 0)),
+      new Returns(Names.ENGINE + "state.queue.KeptTurns", "find", 0)),
   SLEEPER_NOT_WOKEN(
       "a run sleeps on when its side effect has a place", Profile.QUEUES,
-      new Skips(Names.ENGINE + "state.KeptTurns", "called")),
+      new Skips(Names.ENGINE + "state.queue.KeptTurns", "called")),
   LATE_PLACES_KEPT(
       "a dead node keeps every place that comes for it", Profile.QUEUES,
-      new Skips(Names.ENGINE + "state.PlaceHolders", "doubt")),
+      new Skips(Names.ENGINE + "state.queue.PlaceHolders", "doubt")),
   LATE_PLACE_USED_AT_ONCE(
       "a side effect begins in a late place before its process was heard again", Profile.QUEUES,
-      new Returns(Names.ENGINE + "state.Applied$PlaceGiven", "heardFromMs", 0)),
+      new Returns(Names.ENGINE + "state.model.Applied$PlaceGiven", "heardFromMs", 0)),
   LATE_PLACE_FREED_AT_ONCE(
       "a process has no time to answer for a late place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.PlaceHolders", "doubt", "clockMs", 0)),
+      new CallAnswers(Names.ENGINE + "state.queue.PlaceHolders", "doubt", "clockMs", 0)),
   PLACES_IN_USE_GO_WITH_LATE_ONES(
       "a process that does not answer for a late place loses all its places", Profile.QUEUES,
       new CallAnswers(Names.PLACE_STATE, "lambda$lose$0", "seenMs", 0)),
@@ -277,11 +277,11 @@ public enum PlantedBug {
   SNAPSHOT_PART_TAKEN_TWICE(
       "a part of a snapshot is taken wherever it belongs", new CallAnswers(Names.DRIVER + "SnapshotReceiver", "arrived", "equals", 1)),
   FORMAT_RAISED_BESIDE_AN_OLD_NODE(
-      "the group gets a new format while a member does not know it", Profile.UPGRADE, new Returns(Names.RUN + "ClusterCapabilities", "announcedFormat", 3)),
+      "the group gets a new format while a member does not know it", Profile.UPGRADE, new Returns(Names.CLUSTER + "ClusterCapabilities", "announcedFormat", 3)),
   NEW_REQUESTS_TOO_EARLY(
-      "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.RUN + "ClusterCapabilities", "require")),
+      "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.CLUSTER + "ClusterCapabilities", "require")),
   RELEASE_NAMED_TOO_EARLY(
-      "runs end with a field that older nodes leave out", Profile.UPGRADE, new CallAnswers(Names.RUN + "RunCode", "run", "format", 3)),
+      "runs end with a field that older nodes leave out", Profile.UPGRADE, new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
   VOTE_WITHOUT_UP_TO_DATE_CHECK(
       "votes go to candidates whose log is behind", new Returns(Names.LOG, "isUpToDate", 1)),
   PROMISE_BEFORE_DURABLE(
@@ -399,15 +399,20 @@ public enum PlantedBug {
     static final String SEGMENTS = "io.raftoral.storage.segments.";
 
     static final String ENGINE = "io.raftoral.workflow.engine.";
-    static final String RUN = ENGINE + "run.";
+    static final String CLUSTER = ENGINE + "cluster.";
+    static final String QUARANTINE = ENGINE + "quarantine.";
+    static final String LIMITER = ENGINE + "limiter.";
+    static final String REPLICA = ENGINE + "replica.";
+    static final String OPERATION = ENGINE + "operation.";
+    static final String LIFECYCLE = ENGINE + "lifecycle.";
     static final String HOLDER = "io.raftoral.workflow.wire.Holder";
     static final String OWNERS = ENGINE + "owners.";
     static final String RUNTIME = ENGINE + "runtime.EngineRuntime";
-    static final String APPLIER = ENGINE + "state.Applier";
-    static final String STATE_WRITER = ENGINE + "state.StateWriter";
-    static final String QUEUE_STATE = ENGINE + "state.QueueState";
-    static final String QUEUE_LINES = ENGINE + "state.QueueLines";
-    static final String PLACE_STATE = ENGINE + "state.PlaceState";
+    static final String APPLIER = ENGINE + "state.apply.Applier";
+    static final String STATE_WRITER = ENGINE + "state.store.StateWriter";
+    static final String QUEUE_STATE = ENGINE + "state.queue.QueueState";
+    static final String QUEUE_LINES = ENGINE + "state.queue.QueueLines";
+    static final String PLACE_STATE = ENGINE + "state.queue.PlaceState";
 
     private Names() {}
   }

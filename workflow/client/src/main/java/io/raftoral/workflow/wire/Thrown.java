@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,11 @@ final class Thrown {
   /** How far a chain of causes is followed: some have no end. */
   private static final int MAX_DEPTH = 1_000;
 
-  private static final String ENGINE = "io.raftoral.workflow.engine.run.";
+  /** The packages of the engine that call application code or are called by it. */
+  private static final List<String> ENGINE =
+      Stream.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica")
+          .map(name -> "io.raftoral.workflow.engine." + name + ".")
+          .toList();
 
   /** Frames between the application's own that explain nothing. */
   private static final List<String> MACHINERY =
@@ -57,7 +62,6 @@ final class Thrown {
           "io.raftoral.workflow.annotated.Registration",
           "io.raftoral.workflow.base.",
           "io.raftoral.workflow.payload.",
-          ENGINE,
           "io.raftoral.workflow.engine.runtime.",
           "io.raftoral.workflow.weave.");
 
@@ -170,11 +174,15 @@ final class Thrown {
   /** Where the engine begins that has called the application: what has called the engine is a thread of whichever kind. */
   private static int end(StackTraceElement[] trace) {
     for (int i = trace.length - 1; i > 0; i--) {
-      if (trace[i].getClassName().startsWith(ENGINE)) {
+      if (isEngine(trace[i].getClassName())) {
         return i;
       }
     }
     return trace.length;
+  }
+
+  private static boolean isEngine(String frame) {
+    return ENGINE.stream().anyMatch(frame::startsWith);
   }
 
   /** Adds the application's lines, or the first one if there are none. */
@@ -189,7 +197,7 @@ final class Thrown {
       String line = line(frame);
       // Lambdas have classes of their own, with numbers that differ from one process to the next.
       boolean machinery =
-          line.contains("$$Lambda") || isBridge(frame, lines) || MACHINERY.stream().anyMatch(line::startsWith);
+          line.contains("$$Lambda") || isBridge(frame, lines) || isEngine(line) || MACHINERY.stream().anyMatch(line::startsWith);
       if (lines.size() < MAX_LINES && left > 0 && !machinery) {
         left -= line.length();
         lines.add(line);

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.engine.run.CrashGuard;
+import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 
 /**

@@ -2,9 +2,9 @@ package io.raftoral.workflow.engine;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
-import io.raftoral.workflow.engine.run.ChangedWay;
-import io.raftoral.workflow.engine.run.Runs;
-import io.raftoral.workflow.engine.state.RunInfo;
+import io.raftoral.workflow.engine.lifecycle.ChangedWay;
+import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.SearchConditions;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.engine.run.RunMemory;
+import io.raftoral.workflow.engine.replica.RunMemory;
 
 /**
  * A point-in-time summary of an engine's state and counters.

@@ -2,11 +2,11 @@ package io.raftoral.workflow.engine;
 
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
-import io.raftoral.workflow.engine.run.ClusterCapabilities;
-import io.raftoral.workflow.engine.run.GroupClock;
-import io.raftoral.workflow.engine.run.Proposer;
+import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
 import java.util.HexFormat;
 

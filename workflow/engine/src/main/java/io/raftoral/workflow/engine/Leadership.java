@@ -3,8 +3,8 @@ package io.raftoral.workflow.engine;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
-import io.raftoral.workflow.engine.run.Proposer;
-import io.raftoral.workflow.engine.run.Runs;
+import io.raftoral.workflow.engine.cluster.Proposer;
+import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
 

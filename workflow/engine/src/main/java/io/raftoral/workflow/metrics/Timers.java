@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;

@@ -8,7 +8,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.run.GroupClock;
+import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.time.Duration;
 import java.util.ArrayList;

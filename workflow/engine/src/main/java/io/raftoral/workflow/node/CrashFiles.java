@@ -1,7 +1,7 @@
 package io.raftoral.workflow.node;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.engine.run.CrashStore;
+import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

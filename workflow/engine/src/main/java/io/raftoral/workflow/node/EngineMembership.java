@@ -4,8 +4,8 @@ import io.raftoral.node.ReplicatedMembership;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.state.Command;
-import io.raftoral.workflow.engine.state.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.model.Command;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

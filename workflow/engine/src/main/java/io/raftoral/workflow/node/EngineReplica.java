@@ -21,7 +21,7 @@ import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.RunEnd;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.owners.Ownership;
-import io.raftoral.workflow.engine.state.StateImage;
+import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;

@@ -1,6 +1,6 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 
 /** A node as a source of metrics. */
 public interface Measured {

@@ -9,7 +9,7 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
-import io.raftoral.workflow.engine.state.StateImage;
+import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;

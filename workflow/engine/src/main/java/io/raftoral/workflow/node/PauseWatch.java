@@ -1,7 +1,7 @@
 package io.raftoral.workflow.node;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

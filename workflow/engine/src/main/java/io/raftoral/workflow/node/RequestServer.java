@@ -11,7 +11,7 @@ import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;

@@ -13,7 +13,7 @@ import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
-import io.raftoral.workflow.engine.state.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;

@@ -12,7 +12,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;

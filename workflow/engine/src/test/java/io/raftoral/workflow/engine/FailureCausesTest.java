@@ -54,7 +54,7 @@ class FailureCausesTest extends Scenarios {
       assertThat(thrown(three, node)).hasRootCauseMessage(ROOT).hasStackTraceContaining("FailureCausesTest.pay(");
       assertThat(three.describe(node, "w").failureTrace())
           .contains("payment failed", "Caused by: java.net.ConnectException: " + ROOT, "FailureCausesTest.pay(")
-          .doesNotContain("engine.run.", "java.base", "ScopedValue");
+          .doesNotContain("engine.replica.", "engine.operation.", "java.base", "ScopedValue");
       assertThat(history(three, node)).contains(ROOT, "FailureCausesTest.pay(");
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());

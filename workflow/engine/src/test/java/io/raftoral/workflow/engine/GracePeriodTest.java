@@ -2,8 +2,8 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.engine.state.KeyLayout;
-import io.raftoral.workflow.engine.state.OwnerTable;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;

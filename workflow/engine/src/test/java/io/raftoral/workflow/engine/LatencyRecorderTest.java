@@ -6,7 +6,7 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.CrashStore;
+import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.wire.Request;
 import java.nio.LongBuffer;
 import java.nio.charset.StandardCharsets;

@@ -12,7 +12,7 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.run.RunMemory;
+import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;

@@ -6,7 +6,7 @@ import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;

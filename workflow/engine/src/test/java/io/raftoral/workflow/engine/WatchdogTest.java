@@ -11,7 +11,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.engine.run.EngineConfig;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.wire.Request;

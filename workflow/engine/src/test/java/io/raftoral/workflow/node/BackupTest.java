@@ -18,7 +18,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.BackupFile;
-import io.raftoral.workflow.engine.state.StateImage.Founding;
+import io.raftoral.workflow.engine.state.store.StateImage.Founding;
 import io.raftoral.workflow.wire.Answer;
 import java.io.IOException;
 import java.nio.file.Files;

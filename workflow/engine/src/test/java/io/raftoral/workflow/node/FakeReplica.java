@@ -16,7 +16,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.RunEnd;
-import io.raftoral.workflow.engine.state.StateImage;
+import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;

@@ -10,7 +10,7 @@ import io.raftoral.transport.RequestFailedException.Reason;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;

@@ -3,7 +3,7 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.run.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.RunEnd;
-import io.raftoral.workflow.engine.state.StateImage;
+import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;

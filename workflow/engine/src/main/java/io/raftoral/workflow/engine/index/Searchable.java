@@ -2,9 +2,9 @@ package io.raftoral.workflow.engine.index;
 
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunSearch;
-import io.raftoral.workflow.engine.state.RunHead;
-import io.raftoral.workflow.engine.state.RunInfo;
-import io.raftoral.workflow.engine.state.StateReader;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.SearchValues;
 import java.util.Collection;

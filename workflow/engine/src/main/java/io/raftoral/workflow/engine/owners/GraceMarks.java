@@ -1,6 +1,6 @@
 package io.raftoral.workflow.engine.owners;
 
-import io.raftoral.workflow.engine.state.OwnerTable;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;

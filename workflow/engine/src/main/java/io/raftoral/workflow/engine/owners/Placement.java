@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.owners;
 
-import io.raftoral.workflow.engine.state.Command.AssignSlots.Part;
-import io.raftoral.workflow.engine.state.OwnerTable;
+import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Part;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;

@@ -12,7 +12,12 @@ public final class ThreadStacks {
   /** The engine, and the libraries that it calls. */
   private static final List<String> ENGINE =
       List.of(
-          "io.raftoral.workflow.engine.run.",
+          "io.raftoral.workflow.engine.cluster.",
+          "io.raftoral.workflow.engine.lifecycle.",
+          "io.raftoral.workflow.engine.limiter.",
+          "io.raftoral.workflow.engine.operation.",
+          "io.raftoral.workflow.engine.quarantine.",
+          "io.raftoral.workflow.engine.replica.",
           "io.raftoral.workflow.engine.runtime.",
           "io.raftoral.workflow.engine.state.",
           "io.raftoral.workflow.base.",

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.engine.schedule;
 
-import io.raftoral.workflow.engine.run.GroupClock;
-import io.raftoral.workflow.engine.run.Proposer;
+import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.Command;
+import io.raftoral.workflow.engine.state.model.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

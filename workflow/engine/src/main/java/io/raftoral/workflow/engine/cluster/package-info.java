@@ -1,0 +1,8 @@
+/**
+ * What running workflows need from their node and cluster: configuration, registered types, the group's clock, the
+ * right to execute, and a way to propose commands.
+ */
+@NullMarked
+package io.raftoral.workflow.engine.cluster;
+
+import org.jspecify.annotations.NullMarked;

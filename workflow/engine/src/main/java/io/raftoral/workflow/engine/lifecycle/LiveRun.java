@@ -1,0 +1,221 @@
+package io.raftoral.workflow.engine.lifecycle;
+
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.RunThread;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.operation.Variable;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import java.lang.reflect.Type;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the threads of an open run know and its journal does not tell, for people and clients who ask. Every node that follows the
+ * run knows what its branches do, since its threads wait where those of the active node work. Any thread.
+ *
+ * @param node the node that is active, empty if it is not known
+ */
+public record LiveRun(RunHost host, RunServices services, String node) {
+  /** How much of a stack is shown. */
+  private static final int MAX_FRAMES = 100;
+
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  // -------------------------------------------------------------------------------- what this node does about it
+
+  /** What keeps this replica from going on, or null. */
+  @Nullable RunProblem problem() {
+    try (ShortLock _ = host.hold()) {
+      return host.blockage().problem();
+    }
+  }
+
+  RunReplica.State state() {
+    try (ShortLock _ = host.hold()) {
+      if (host.blockage().isReportedAsBlocked()) {
+        return RunReplica.State.BLOCKED;
+      }
+      if (host.isActive()) {
+        return RunReplica.State.ACTIVE;
+      }
+      return host.incarnation() == null ? RunReplica.State.COLD : RunReplica.State.SHADOW;
+    }
+  }
+
+  // -------------------------------------------------------------------------------- what its branches do
+
+  /** A thread that was found at work. */
+  private record Working(RunActivity activity, EngineRuntime.EngineThread thread) {}
+
+  /** What branches do that are not over, in order, at most {@code limit} of them; none if this node has no thread for the run. */
+  public List<RunActivity> activities(int limit) {
+    try (ShortLock _ = host.hold()) {
+      RunProblem problem = host.blockage().problem();
+      if (problem != null && host.blockage().isReportedAsBlocked()) {
+        return List.of(blocked(problem));
+      }
+      return working(limit).stream().map(this::of).toList();
+    }
+  }
+
+  /** The threads that do more than wait, at most {@code limit} of them, each with what it does. */
+  List<RunThread> threads(int limit) {
+    List<Working> found = new ArrayList<>();
+    try (ShortLock _ = host.hold()) {
+      for (Branch branch : working(Integer.MAX_VALUE)) {
+        EngineRuntime.EngineThread thread = branch.workingThread();
+        if (thread != null && found.size() < limit) {
+          found.add(new Working(of(branch), thread));
+        }
+      }
+    }
+    return found.stream()
+        .map(each -> new RunThread(each.activity, Watchdog.frames(each.thread.stackTrace(), MAX_FRAMES)))
+        .toList();
+  }
+
+  private List<Branch> working(int limit) {
+    Incarnation incarnation = host.incarnation();
+    return incarnation == null ? List.of() : incarnation.branches().stream().filter(branch -> !branch.isFinished()).limit(limit).toList();
+  }
+
+  private RunActivity blocked(RunProblem problem) {
+    return new RunActivity(
+        "",
+        "blocked",
+        "",
+        0,
+        Instant.ofEpochMilli(host.blockage().sinceMs()),
+        null,
+        services.config().node(),
+        null,
+        Texts.cut(problem.message(), RunActivity.MAX_ERROR),
+        null);
+  }
+
+  private RunActivity of(Branch branch) {
+    return switch (branch.asked()) {
+      case Operation.Effect effect -> {
+        Places.Asked awaited = branch.effects().awaited();
+        if (awaited != null) {
+          yield of(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
+        }
+        Operation.Span running = branch.effects().span();
+        Operation.Span span = running == null ? effect.span() : running;
+        yield of(branch, "effect", effect.name(), effect.attempt(), span, effect.failing());
+      }
+      case Operation.Wait wait -> {
+        Operation.Failing failing = wait.failing();
+        String kind = wait.purpose().name().toLowerCase(Locale.ROOT);
+        yield of(branch, kind, wait.name(), failing == null ? 0 : failing.attempts() + 1, wait.span(), failing);
+      }
+      case Operation.Joining joining -> of(branch, "branches", "", 0, new Operation.Span(joining.sinceMs(), RunHead.NEVER), null);
+      case Operation.Compute compute -> of(branch, "compute", compute.name(), 0, sinceMoved(branch), null);
+      case null, default -> of(branch, "code", "", 0, sinceMoved(branch), null);
+    };
+  }
+
+  private Operation.Span sinceMoved(Branch branch) {
+    long agoMs = (services.runtime().nanoTime() - branch.movedNanos()) / NANOS_PER_MS;
+    return new Operation.Span(services.clock().nowMs() - agoMs, RunHead.NEVER);
+  }
+
+  private RunActivity of(
+      Branch branch, String kind, String name, int attempt, Operation.Span span, Operation.@Nullable Failing failing) {
+    long reportedMs = branch.reportedMs();
+    return new RunActivity(
+        branch.path().label(),
+        kind,
+        name,
+        attempt,
+        Instant.ofEpochMilli(span.sinceMs()),
+        span.untilMs() == RunHead.NEVER ? null : Instant.ofEpochMilli(span.untilMs()),
+        node,
+        failing == null ? null : Instant.ofEpochMilli(failing.sinceMs()),
+        failing == null ? "" : failing.error(),
+        kind.equals("effect") && reportedMs >= span.sinceMs() ? Instant.ofEpochMilli(reportedMs) : null);
+  }
+
+  // -------------------------------------------------------------------------------- what its code has said
+
+  /**
+   * What a variable holds before it is assigned, as JSON; null if this node cannot tell.
+   *
+   * @throws RefusedException with code {@code UNAVAILABLE} if the run has not come as far as to name its variables
+   */
+  byte @Nullable [] initial(String variable) {
+    Branch main;
+    boolean begins;
+    try (ShortLock _ = host.hold()) {
+      Incarnation incarnation = host.incarnation();
+      main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
+      // Its code has asked for nothing yet, and is about to.
+      begins =
+          main != null && main.incarnation().passed() == 0 && !main.isFinished() && main.busy() && !main.effects().occupiesThread();
+    }
+    Variable<?> known = main == null ? null : main.scope().variable(variable);
+    if (known == null && begins) {
+      throw unavailable("is just beginning");
+    }
+    return known == null ? null : known.initialJson();
+  }
+
+  /**
+   * Whether the code has neither waited for anything nor asked for a side effect yet.
+   *
+   * @param recorded how many positions its journal has
+   * @throws RefusedException with code {@code UNAVAILABLE} if this node has yet to go through the journal
+   */
+  boolean hasJustBegun(long recorded) {
+    try (ShortLock _ = host.hold()) {
+      Incarnation incarnation = host.incarnation();
+      if (incarnation == null || incarnation.branches().stream().anyMatch(branch -> branch.isFinished() || branch.hasWaited())) {
+        return false;
+      }
+      if (incarnation.passed() < recorded) {
+        throw unavailable("has just gone on as a new run");
+      }
+      return true;
+    }
+  }
+
+  /**
+   * As what a signal will be read that comes now; null if this node cannot tell.
+   *
+   * @param first whether no other signal waits in the inbox, which might be received before
+   */
+  @Nullable Type signalType(String signal, boolean first) {
+    Branch main;
+    try (ShortLock _ = host.hold()) {
+      Incarnation incarnation = host.incarnation();
+      main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
+    }
+    if (main == null) {
+      return null;
+    }
+    Type awaited = first ? main.journal().awaitedAs(signal) : null;
+    BranchScope.Handler handler = main.scope().handler(signal);
+    return awaited != null || handler == null || handler.update() ? awaited : handler.argument();
+  }
+
+  private RefusedException unavailable(String why) {
+    return new RefusedException(
+        RefusedException.Code.UNAVAILABLE, "workflow \"" + host.info().workflowId() + "\" " + why + "; try again");
+  }
+}

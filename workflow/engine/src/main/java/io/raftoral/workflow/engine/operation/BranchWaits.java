@@ -1,0 +1,184 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import java.lang.reflect.Type;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements the waits of workflow code: for a timer, a condition, a signal, a child, other branches, or an effect's
+ * retry. During any wait, signals and updates that have a handler are handled in arrival order.
+ */
+final class BranchWaits {
+  /** The deadline of a wait without a timer. */
+  static final long NO_TIMER = RunHead.NEVER;
+
+  /** The start time of a wait that has not started. */
+  private static final long NOT_YET = -1;
+
+  private final RunContext context;
+  private final SignalReception reception;
+
+  BranchWaits(RunContext context, SignalReception reception) {
+    this.context = context;
+    this.reception = reception;
+  }
+
+  /** Creates the operation for a wait, from the names of the signals that may arrive during it and its start time. */
+  @FunctionalInterface
+  interface Asking {
+    Operation operation(Set<String> signals, long sinceMs);
+  }
+
+  /** Waits until {@code condition} is true or the deadline passes. Returns whether the condition is true. */
+  boolean await(Operation.Purpose purpose, BooleanSupplier condition, long deadlineMs) {
+    Outcome over = await(timed(purpose, "", deadlineMs, null), "", Void.class, new Timer(deadlineMs), condition);
+    return over == null || condition.getAsBoolean();
+  }
+
+  /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
+  @Nullable Outcome awaitSignal(String signal, Type type, long deadlineMs) {
+    return await(
+        timed(Operation.Purpose.SIGNAL, signal, deadlineMs, null), signal, type, new Timer(deadlineMs), () -> false);
+  }
+
+  /** Waits until a failed effect is due for its next attempt. */
+  void awaitRetry(String effect, Operation.Failing failing, long deadlineMs) {
+    var _ =
+        await(
+            timed(Operation.Purpose.RETRY, effect, deadlineMs, failing),
+            "",
+            Void.class,
+            new Timer(deadlineMs),
+            () -> false);
+  }
+
+  private static Asking timed(
+      Operation.Purpose purpose, String name, long deadlineMs, Operation.@Nullable Failing failing) {
+    return (signals, sinceMs) ->
+        new Operation.Wait(purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
+  }
+
+  /** Fires at a deadline on the group's clock, or never. */
+  private final class Timer implements Branch.Waiting {
+    private final long deadlineMs;
+
+    Timer(long deadlineMs) {
+      this.deadlineMs = deadlineMs;
+    }
+
+    @Override
+    public @Nullable Outcome poll() {
+      long nowMs = context.services().clock().nowMs();
+      return nowMs >= deadlineMs ? new Outcome.TimerFired(nowMs) : null;
+    }
+
+    @Override
+    public long untilMs() {
+      return deadlineMs;
+    }
+  }
+
+  /** Waits for an arbitrary event and returns its outcome. */
+  Outcome await(Asking asking, Branch.Waiting waiting) {
+    return Objects.requireNonNull(await(asking, "", Void.class, waiting, () -> false));
+  }
+
+  /**
+   * Waits for an event, and handles signals and updates in arrival order meanwhile.
+   *
+   * @param asking creates the operation
+   * @param signal the name of a signal that also ends the wait, or empty
+   * @param type the type that this signal's payload will be decoded as
+   * @param enough ends the wait if true; evaluated initially and after each handler
+   * @return the outcome that ended the wait, or null if the condition did
+   */
+  private @Nullable Outcome await(
+      Asking asking, String signal, Type type, Branch.Waiting waiting, BooleanSupplier enough) {
+    long sinceMs = NOT_YET;
+    while (!enough.getAsBoolean()) {
+      sinceMs = sinceMs == NOT_YET ? context.branch().journal().sinceMs() : sinceMs;
+      Set<String> signals = context.branch().scope().handled();
+      if (!signal.isEmpty()) {
+        signals = new TreeSet<>(signals);
+        signals.add(signal);
+      }
+      Outcome outcome =
+          context.branch().await(asking.operation(signals, sinceMs), new Either(signals, signal, type, waiting));
+      if (!(outcome instanceof Outcome.Received received) || received.entry().name().equals(signal)) {
+        return outcome;
+      }
+      reception.handle(received);
+    }
+    return null;
+  }
+
+  /** Waits for a signal or another event, whichever comes first. */
+  private final class Either implements Branch.Waiting {
+    private final Set<String> signals;
+    private final String signal;
+    private final Type type;
+    private final Branch.Waiting other;
+
+    Either(Set<String> signals, String signal, Type type, Branch.Waiting other) {
+      this.signals = signals;
+      this.signal = signal;
+      this.type = type;
+      this.other = other;
+    }
+
+    @Override
+    public @Nullable Outcome poll() {
+      InboxEntry entry = next();
+      Outcome came = entry == null ? other.poll() : null;
+      entry = came == null ? entry : before(came);
+      return entry == null
+          ? came
+          : reception.taken(entry, entry.name().equals(signal) ? type : reception.handledAs(entry));
+    }
+
+    @Override
+    public @Nullable Outcome pollBeforeCommit() {
+      Outcome ahead = other.pollBeforeCommit();
+      return ahead == null || next() != null || before(ahead) != null ? null : ahead;
+    }
+
+    private @Nullable InboxEntry next() {
+      return signals.isEmpty() ? null : reception.first(this::takes);
+    }
+
+    /**
+     * A child's end is read from the store, which may hold signals of the same batch that the run has not been
+     * notified of yet.
+     */
+    private @Nullable InboxEntry before(Outcome came) {
+      return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstStored(this::takes) : null;
+    }
+
+    private boolean takes(InboxEntry entry) {
+      return signals.contains(entry.name()) && !(entry.update() && entry.name().equals(signal));
+    }
+
+    @Override
+    public long untilMs() {
+      return other.untilMs();
+    }
+
+    @Override
+    public String child() {
+      return other.child();
+    }
+
+    @Override
+    public @Nullable Type signalType(String name) {
+      return name.equals(signal) ? type : null;
+    }
+  }
+}

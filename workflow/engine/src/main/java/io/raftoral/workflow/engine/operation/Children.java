@@ -1,0 +1,233 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Starts and awaits child workflows for one incarnation of the parent run. */
+final class Children {
+  /** Marker among the supertypes of a recorded refusal that gives its reason. */
+  private static final String ID_IN_USE = RefusedException.Code.ID_IN_USE.name();
+
+  private static final String UNAVAILABLE = RefusedException.Code.UNAVAILABLE.name();
+
+  private final RunContext context;
+
+  /** Children started by this incarnation that may not be applied yet, oldest first. Guarded by itself. */
+  private final LinkedHashMap<String, ChildStart> ahead = new LinkedHashMap<>();
+
+  Children(RunContext context) {
+    this.context = context;
+  }
+
+  <I, O extends @Nullable Object> ChildWorkflow<O> start(
+      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, @Nullable QueueEntry queue) {
+    RunInfo.checkId(id);
+    if (queue != null && !queue.deduplicationKey().isEmpty()) {
+      throw new IllegalArgumentException("child \"" + id + "\" has a deduplication key, which only runs can have that a client starts");
+    }
+    String what = "the input of child " + id;
+    byte[] json = context.payloads().encodeStable(what, type.inputType(), input);
+    if (context.fitting(what, json) instanceof Result.Failure tooLarge) {
+      throw RunContext.exception(what, tooLarge);
+    }
+    ChildStart start =
+        new ChildStart(id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
+    Outcome outcome = context.branch().perform(new Operation.StartChild(start), () -> begin(start));
+    if (outcome instanceof Outcome.ChildEnded refused && refused.result() instanceof Result.Failure why) {
+      throw new RefusedException(
+          why.isA(ID_IN_USE)
+              ? RefusedException.Code.ID_IN_USE
+              : why.isA(UNAVAILABLE) ? RefusedException.Code.UNAVAILABLE : RefusedException.Code.UNKNOWN_TYPE,
+          why.message());
+    }
+    return new Child<>(id, type.resultType());
+  }
+
+  /** Returns a handle to a child started by this run, or by a run whose children it has taken over. */
+  <O extends @Nullable Object> ChildWorkflow<O> of(String id, Type resultType) {
+    RunInfo.checkId(id);
+    return new Child<>(id, resultType);
+  }
+
+  /**
+   * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
+   * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
+   */
+  private Outcome begin(ChildStart start) {
+    ClusterCapabilities capabilities = context.services().capabilities();
+    int version = capabilities.agreed(start.type(), start.version());
+    if (version == ClusterCapabilities.NONE) {
+      List<String> lacking = capabilities.lacking(start.type());
+      String message =
+          "child \"" + start.workflowId() + "\" was not started: workflow type " + start.type() + " is not registered on "
+              + String.join(", ", lacking) + "; register it on every node";
+      return new Outcome.ChildEnded(
+          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of()));
+    }
+    String noQueue = start.queue() == null ? null : noQueue(start.queue());
+    if (noQueue != null) {
+      String message = "child \"" + start.workflowId() + "\" was not started: " + noQueue;
+      return new Outcome.ChildEnded(
+          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
+    }
+    String other = context.info().format() == Format.FIRST ? null : otherChild(start);
+    if (other != null) {
+      String message =
+          "child \"" + start.workflowId() + "\" was not started: this run has started a child of that id with another "
+              + other + "; choose another id";
+      return new Outcome.ChildEnded(
+          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(ID_IN_USE)));
+    }
+    return new Outcome.ChildStarted(
+        new ChildStart(
+            start.workflowId(), start.type(), version, start.input(), start.timeoutMs(), start.onParentClose(), start.queue()));
+  }
+
+  /** Returns why a child cannot be added to the queue, or null if it can. */
+  private @Nullable String noQueue(QueueEntry entry) {
+    if (context.services().capabilities().format() < Format.THIRD) {
+      return "a member of the cluster runs a release that knows no queues; try again when all are upgraded";
+    }
+    return context.services().reader().hasQueue(entry.queue())
+        ? null
+        : "there is no queue \"" + entry.queue() + "\"; create it with raftoral queue put";
+  }
+
+  /**
+   * Returns what differs ("type" or "input") from a child that this run has already started under the same ID. Returns
+   * null if there is no such child or the start is identical. Runs of the first format skip this check and get the
+   * first child's result.
+   */
+  private @Nullable String otherChild(ChildStart start) {
+    StateReader reader = context.services().reader();
+    ChildStart before;
+    List<String> eldest;
+    synchronized (ahead) {
+      before = ahead.putIfAbsent(start.workflowId(), start);
+      // Each start prunes at most two entries, which bounds its cost.
+      eldest = ahead.keySet().stream().limit(2).toList();
+    }
+    // Read outside the lock, for which other branches may be waiting. A child is removed only once it is applied.
+    for (String id : eldest) {
+      if (reader.info(id) != null) {
+        synchronized (ahead) {
+          ahead.remove(id);
+        }
+      }
+    }
+    RunInfo known = reader.info(start.workflowId());
+    if (known == null) {
+      return before == null ? null : difference(start, before.type(), before.input());
+    }
+    return known.origin().parent() == context.info().family() && !context.info().repeats(known)
+        ? difference(start, known.type(), known.startInput())
+        : null;
+  }
+
+  private @Nullable String difference(ChildStart start, String type, byte[] stored) {
+    if (!start.type().equals(type)) {
+      return "type";
+    }
+    return Arrays.equals(start.input(), context.opened("the input of " + start.workflowId(), stored)) ? null : "input";
+  }
+
+  private final class Child<O extends @Nullable Object> implements ChildWorkflow<O>, Branch.Waiting {
+    private final String id;
+    private final Type resultType;
+
+    /** The child's outcome, cached by the first call to {@link #result}. */
+    private Outcome.@Nullable ChildEnded end;
+
+    Child(String id, Type resultType) {
+      this.id = id;
+      this.resultType = resultType;
+    }
+
+    @Override
+    public String id() {
+      return id;
+    }
+
+    @Override
+    public O result() {
+      Outcome.ChildEnded known = end;
+      if (known == null) {
+        Outcome outcome =
+            context.waits().await(
+                (signals, sinceMs) ->
+                    new Operation.Wait(
+                        Operation.Purpose.CHILD, id, signals, new Operation.Span(sinceMs, RunHead.NEVER), null),
+                this);
+        known = (Outcome.ChildEnded) outcome;
+        end = known;
+      }
+      if (known.result() instanceof Result.Failure failure) {
+        throw failure.explain(
+            new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
+      }
+      return context.value("child " + id, resultType, known.result());
+    }
+
+    /** Lets the parent collect the results of several finished children without a commit between them. */
+    @Override
+    public @Nullable Outcome pollBeforeCommit() {
+      RunInfo child = context.services().reader().info(id);
+      // The ID may still belong to a child of the previous run, which a start in flight is about to replace.
+      return child == null || child.origin().parent() != context.info().family() || context.info().repeats(child) ? null : ended(child);
+    }
+
+    @Override
+    public String child() {
+      return id;
+    }
+
+    @Override
+    public @Nullable Outcome poll() {
+      RunInfo child = context.services().reader().info(id);
+      // A run that was restarted from a position of another run takes over that run's children.
+      boolean restarted = context.info().origin().restartOf() != RunInfo.Origin.NOBODY;
+      if (child == null || !restarted && child.origin().parent() != context.info().family()) {
+        return new Outcome.ChildEnded(
+            id,
+            new Result.Failure(
+                IllegalStateException.class.getName(),
+                "it was not started: its id belongs to a run that this one has not started",
+                List.of()));
+      }
+      return ended(child);
+    }
+
+    private @Nullable Outcome ended(RunInfo child) {
+      RunHead head = context.services().reader().head(child);
+      if (!head.status().ended() || head.status() == RunStatus.CONTINUED_AS_NEW) {
+        return null;
+      }
+      Result came = context.services().reader().result(child, head);
+      Result kept = came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came;
+      // A replica of an older release would ignore the status, and its copy of the parent could take another path.
+      return context.services().capabilities().format() < Format.FOURTH
+          ? new Outcome.ChildEnded(id, kept)
+          : new Outcome.ChildEnded(id, kept, head.status());
+    }
+  }
+}

@@ -1,0 +1,792 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.Current;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectVerifier;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.Verified;
+import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.EffectSlot;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.io.InterruptedIOException;
+import java.lang.reflect.Type;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * A side effect call: its options, its retry loop and its attempts.
+ *
+ * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two, for its start and its
+ * end. Attempts and backoff therefore survive node failures.
+ */
+final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
+  /** The value of a timeout that is not set. */
+  static final long NO_LIMIT = Long.MAX_VALUE;
+
+  /** The type of the failure recorded when a verifier has ruled out that the effect happened. */
+  static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
+
+  /**
+   * Marker among the supertypes of a failure that no retry policy may retry. Either the body returned but its result
+   * could not be recorded, or the body was not run because no result could have been recorded.
+   */
+  static final String RETURNED = "io.raftoral.workflow.Returned";
+
+  /** The maximum number of calls to a verifier that keeps failing. */
+  static final int VERIFICATIONS = 5;
+
+  static final long VERIFY_AGAIN_MS = 1_000;
+
+  private static final double MAX_HASH = 0xFFFF_FFFFL;
+
+  private static final Logger LOG = QueuedLog.of(EffectCall.class);
+
+  private final RunContext context;
+  private final String name;
+  private final Type type;
+  private final EffectBody<T> body;
+
+  // Assigned only while with() builds a modified copy.
+  private Delivery delivery = Delivery.AT_LEAST_ONCE;
+  private RetryPolicy retry = RetryPolicy.NONE;
+
+  /** The timeout of a single attempt. */
+  private long timeoutMs = NO_LIMIT;
+
+  /** An attempt is interrupted if it reports no progress for this long. */
+  private long heartbeatMs = NO_LIMIT;
+
+  /** The queue from which each attempt needs a permit; null if it needs none. */
+  private @Nullable QueueEntry limit;
+
+  /** Determines the result of an attempt whose outcome was lost; null if the effect has no verifier. */
+  private @Nullable EffectVerifier<T> verifier;
+
+  /** The timeout of all attempts together. */
+  private long totalTimeoutMs = NO_LIMIT;
+
+  private Consumer<T> noOp = ignored -> {};
+  private boolean platformThread;
+
+  /** The input shown to operators; null if it is not recorded. */
+  private @Nullable RecordedInput input;
+
+  private @Nullable IntFunction<ArgumentPrints> arguments;
+
+  /** The argument fingerprints that are compared with the journal; null if arguments are not compared. */
+  private @Nullable ArgumentPrints calledWith;
+
+  EffectCall(RunContext context, String name, Type type, EffectBody<T> body) {
+    this.context = context;
+    this.name = name;
+    this.type = type;
+    this.body = body;
+  }
+
+  // ---------------------------------------------------------------------------------------------- options
+
+  private Effect<T> with(Consumer<EffectCall<T>> change) {
+    EffectCall<T> changed = new EffectCall<>(context, name, type, body);
+    changed.delivery = delivery;
+    changed.retry = retry;
+    changed.timeoutMs = timeoutMs;
+    changed.totalTimeoutMs = totalTimeoutMs;
+    changed.heartbeatMs = heartbeatMs;
+    changed.limit = limit;
+    changed.verifier = verifier;
+    changed.noOp = noOp;
+    changed.platformThread = platformThread;
+    changed.arguments = arguments;
+    changed.input = input;
+    change.accept(changed);
+    return changed;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public Effect<T> withDelivery(Delivery changed) {
+    return with(call -> call.delivery = changed);
+  }
+
+  @Override
+  public Effect<T> withRetry(RetryPolicy changed) {
+    return with(call -> call.retry = changed);
+  }
+
+  @Override
+  public Effect<T> withTimeout(Duration changed) {
+    return with(call -> call.timeoutMs = positiveMs("timeout", changed));
+  }
+
+  @Override
+  public Effect<T> withTotalTimeout(Duration changed) {
+    return with(call -> call.totalTimeoutMs = positiveMs("total timeout", changed));
+  }
+
+  @Override
+  public Effect<T> withHeartbeatTimeout(Duration changed) {
+    return with(call -> call.heartbeatMs = positiveMs("heartbeat timeout", changed));
+  }
+
+  @Override
+  public Effect<T> withLimit(QueueEntry entry) {
+    if (!entry.deduplicationKey().isEmpty()) {
+      throw new IllegalArgumentException("effect " + name + " has a deduplication key, which only runs can have");
+    }
+    return with(call -> call.limit = entry);
+  }
+
+  private long positiveMs(String what, Duration time) {
+    if (time.isNegative() || time.isZero()) {
+      throw new IllegalArgumentException("the " + what + " of effect " + name + " must be positive, but is " + time);
+    }
+    return RunContext.saturatedMs(time);
+  }
+
+  @Override
+  public Effect<T> withVerify(EffectVerifier<T> changed) {
+    return with(call -> call.verifier = changed);
+  }
+
+  @Override
+  public Effect<T> withPlatformThread() {
+    return with(call -> call.platformThread = true);
+  }
+
+  @Override
+  public Effect<T> withNoOp(Consumer<T> changed) {
+    return with(call -> call.noOp = changed);
+  }
+
+  @Override
+  public Effect<T> withArguments(IntFunction<ArgumentPrints> changed) {
+    return with(call -> call.arguments = changed);
+  }
+
+  @Override
+  public Effect<T> withRecordedInput(@Nullable Object changed) {
+    return with(call -> call.input = new RecordedInput(changed));
+  }
+
+  // ------------------------------------------------------------------------------------------- retry loop
+
+  @Override
+  public T call() {
+    if (arguments != null && context.services().capabilities().format() >= Format.THIRD) {
+      calledWith = arguments.apply(context.branch().incarnation().host().code().print());
+    }
+    context.branch().waits();
+    if (delivery == Delivery.AT_MOST_ONCE && context.signals().handles()) {
+      // An intent refers to the next position, which a signal handled in the meantime would take. So the effect runs
+      // in a branch with its own journal.
+      return context.all(List.<Callable<T>>of(this::attempts)).getFirst();
+    }
+    return attempts();
+  }
+
+  private T attempts() {
+    Attempt attempt = new Attempt(totalTimeoutMs == NO_LIMIT ? NO_LIMIT : nowMs() + totalTimeoutMs);
+    while (true) {
+      Result result = attempt.result();
+      Attempt next = result instanceof Result.Failure failure ? next(attempt, failure) : null;
+      if (next == null) {
+        T value = context.value("effect " + name, type, result);
+        if (!attempt.ranHere) {
+          standIn(value);
+        }
+        return value;
+      }
+      attempt = next;
+    }
+  }
+
+  /** Waits for the backoff after a failed attempt and returns the next attempt, or null if there is no retry. */
+  private @Nullable Attempt next(Attempt failed, Result.Failure failure) {
+    if (failed.number >= retry.maxAttempts() || !retryable(failure)) {
+      return null;
+    }
+    long backoffMs = Math.max(spread(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position)), askedForMs(failure));
+    if (failed.deadlineMs != NO_LIMIT && nowMs() + backoffMs >= failed.deadlineMs) {
+      return null;
+    }
+    String error = Texts.cut(failure.causes().replaceAll("\\s+", " "), RunActivity.MAX_ERROR);
+    long sinceMs = failed.failing == null ? failed.sinceMs : failed.failing.sinceMs();
+    Operation.Failing failing = new Operation.Failing(failed.number, sinceMs, context.services().secret(error));
+    context.waits().awaitRetry(name, failing, context.setTimer(backoffMs));
+    return new Attempt(failed, failing, failure.isA(RETURNED) ? failure : null);
+  }
+
+  private long nowMs() {
+    return context.now().toEpochMilli();
+  }
+
+  /**
+   * Returns the delay requested by a {@link RetryLaterException}, or 0. Runs of older formats ignore it, because
+   * members of older releases would compute a different backoff.
+   */
+  private long askedForMs(Result.Failure failure) {
+    String delayMs = failure.origin().fields().get("delayMs");
+    return delayMs != null && failure.type().equals(RetryLaterException.class.getName()) && context.info().format() >= Format.THIRD
+        ? Long.parseLong(delayMs)
+        : 0;
+  }
+
+  /**
+   * Adds jitter to a backoff. The jitter is derived from the attempt's key, so all replicas compute the same value.
+   */
+  private long spread(long backoffMs, String key) {
+    CRC32C hash = new CRC32C();
+    hash.update(key.getBytes(StandardCharsets.UTF_8));
+    return backoffMs + (long) (backoffMs * retry.jitter() * hash.getValue() / MAX_HASH);
+  }
+
+  /**
+   * Returns whether the failure permits another attempt. An at-most-once effect is retried only if the failure proves
+   * that it did not happen.
+   *
+   * <p>An effect whose body has returned is never run again. A run of the first format still records further attempts,
+   * because members of release 0.1.0 expect their positions; these attempts only repeat the failure.
+   */
+  private boolean retryable(Result.Failure failure) {
+    if (failure.isA(RETURNED) && context.info().format() != Format.FIRST) {
+      return false;
+    }
+    return retry.nonRetryable().stream().noneMatch(failure::isA)
+        && (delivery == Delivery.AT_LEAST_ONCE || provesNotExecuted(failure));
+  }
+
+  private void standIn(T value) {
+    try {
+      noOp.accept(value);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable failed) {
+      // The no-op cannot influence the outcome, so its failure must not affect the run either.
+      LOG.warn("the no-op of effect {} of {} failed", name, context.workflowId(), context.services().discreet(failed));
+    }
+  }
+
+  private boolean provesNotExecuted(Result.Failure failure) {
+    return failure.type().equals(RULED_OUT) || retry.notExecuted().stream().anyMatch(failure::isA);
+  }
+
+  // ------------------------------------------------------------------------------------- a single attempt
+
+  /**
+   * A single attempt. Its outcome is read from the journal or, on the active replica, produced by running the body.
+   *
+   * <p>If the branch handles signals or updates, the body runs on a separate thread, and the messages handled in the
+   * meantime take the positions before the outcome. An exception from a signal handler is rethrown to the workflow
+   * code only once the outcome is in the journal, because the effect happens regardless. No further messages are
+   * handled until then.
+   */
+  private final class Attempt {
+    private final int number;
+
+    /** The deadline for all attempts, on the group clock. */
+    private final long deadlineMs;
+
+    /** Describes the preceding failed attempts; null for the first attempt. */
+    private final Operation.@Nullable Failing failing;
+
+    /** The failure to repeat because the body already returned in an earlier attempt; null if the body is to run. */
+    private final Result.@Nullable Failure lost;
+
+    private final Branch branch = context.branch();
+    private final long position = branch.journal().position() + 1;
+
+    /** When the attempt started, on the group clock. */
+    private final long sinceMs = branch.journal().sinceMs();
+
+    /** The position of the first attempt, which identifies the effect. */
+    private final long firstPosition;
+
+    /** Names of the signals and updates that may be handled while it runs. */
+    private final Set<String> signals = context.signals().handles() ? branch.scope().handled() : Set.of();
+
+    /** The exception that a signal handler threw during the attempt, if any. */
+    private @Nullable Throwable unhandled;
+
+    private boolean ranHere;
+
+    /** Whether the body has started on this node. From then on the permit is released when the body returns. */
+    private boolean begun;
+
+    /** Whether the body's latency is being measured. The first thread that sees the attempt end records it. */
+    private final AtomicBoolean timed = new AtomicBoolean();
+
+    private volatile long beganNanos;
+
+    /** The counters that the body updates; null unless it runs on this node. */
+    private volatile RunCounts.@Nullable OfAttempt counts;
+
+    /** The input shown to operators. Set before the body starts. */
+    private volatile byte[] shownInput = Outcome.EffectDone.NO_INPUT;
+
+    /** Creates the first attempt, at the branch's next position. */
+    Attempt(long deadlineMs) {
+      number = 1;
+      this.deadlineMs = deadlineMs;
+      failing = null;
+      lost = null;
+      firstPosition = position;
+    }
+
+    /** Creates the attempt that follows {@code before}, at the branch's next position. */
+    Attempt(Attempt before, Operation.Failing failing, Result.@Nullable Failure lost) {
+      number = before.number + 1;
+      deadlineMs = before.deadlineMs;
+      this.failing = failing;
+      this.lost = lost;
+      firstPosition = before.firstPosition;
+    }
+
+    /** Returns the externally visible key of the attempt at a position. Computed on demand: shadows rarely need it. */
+    private String key(long at) {
+      return context.services().operationKey(context.info(), branch.path(), at);
+    }
+
+    /** Runs or replays the attempt and returns its result. */
+    Result result() {
+      Operation.Span span =
+          new Operation.Span(sinceMs, Math.min(Operation.Span.of(sinceMs, timeoutMs).untilMs(), deadlineMs));
+      Outcome outcome =
+          branch.perform(
+              new Operation.Effect(name, number, signals, span, failing, number == 1 ? calledWith : null),
+              () -> {
+                ranHere = true;
+                return lost == null ? run() : done(lost);
+              },
+              this::handle);
+      Outcome.EffectDone done = (Outcome.EffectDone) outcome;
+      context.counts().add(done.counts());
+      if (unhandled != null) {
+        throw Attempt.<RuntimeException>sneaked(unhandled);
+      }
+      return done.result();
+    }
+
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // a handler's own exception, checked or not
+    private static <E extends Throwable> E sneaked(Throwable thrown) throws E {
+      throw (E) thrown;
+    }
+
+    // ------------------------------------------------------------------------- signals during the attempt
+
+    /** Calls the handler of a signal or update that was received before the outcome. */
+    private void handle(Outcome.Received received) {
+      try {
+        branch.scope().handleMeanwhile(() -> context.signals().handle(received));
+      } catch (Incarnation.ThreadDiscarded discarded) {
+        throw discarded;
+      } catch (Throwable failed) {
+        unhandled = failed;
+      }
+    }
+
+    /**
+     * Handles incoming signals and updates until another thread makes a condition true.
+     *
+     * @param idle whether the run may be suspended while it waits
+     */
+    private void handleUntil(BooleanSupplier over, boolean idle) {
+      RunHost host = branch.incarnation().host();
+      while (true) {
+        long seen = host.changes();
+        boolean handles = !signals.isEmpty() && unhandled == null && !branch.scope().journalIsFull();
+        InboxEntry entry = handles ? context.signals().claim(signals) : null;
+        if (entry != null) {
+          Outcome.Received received = context.signals().taken(entry, context.signals().handledAs(entry));
+          branch.journal().produce(received);
+          handle(received);
+        } else {
+          branch.until(() -> over.getAsBoolean() || host.changes() != seen, RunHead.NEVER, idle);
+          branch.moves();
+          if (over.getAsBoolean()) {
+            return;
+          }
+        }
+      }
+    }
+
+    // ----------------------------------------------------------------------------------------- on the active node
+
+    private Outcome run() {
+      if (number == 1 && input != null) {
+        shownInput = input.json(context, name);
+      }
+      return limit == null ? runWhenThreadIsFree(null, 0) : runInQueue(limit);
+    }
+
+    /** Waits for a queue permit, then runs the attempt. */
+    private Outcome runInQueue(QueueEntry entry) {
+      Places places = context.services().places();
+      RunHost host = branch.incarnation().host();
+      boolean claims = host.hasKeptTurns() && !branch.journal().continuesOwn(position);
+      // A run that is slow to replay must not be suspended again: it would miss every permit that wakes it.
+      boolean late = claims && host.ageMs() > Places.LATE_CLAIM_MS;
+      if (!claims && places.arePassedOn(entry)) {
+        // A permit request can overlap with this commit, but a cached permit would be held unused during it.
+        branch.journal().outputCommit();
+        if (branch.scope().pendingCancel() != null) {
+          return cancelledInQueue();
+        }
+      }
+      Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, claims, branch::wakeUp);
+      try {
+        branch.effects().awaits(asked);
+        handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, !late);
+        branch.effects().awaits(null);
+        return asked.isGiven() || branch.scope().pendingCancel() == null
+            // Includes the time for which a previous owner may have waited.
+            ? runWhenThreadIsFree(asked, context.services().clock().nowMs() - sinceMs)
+            : cancelledInQueue();
+      } catch (Incarnation.ThreadDiscarded discarded) {
+        if (!begun) {
+          asked.leave();
+        }
+        throw discarded;
+      } finally {
+        if (!begun) {
+          branch.effects().awaits(null);
+          asked.giveBack();
+        }
+      }
+    }
+
+    /** Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that wait. */
+    private Outcome runWhenThreadIsFree(Places.@Nullable Asked asked, long waitedMs) {
+      if (!platformThread) {
+        return run(asked, waitedMs);
+      }
+      long requestedMs = context.services().clock().nowMs();
+      try (EngineRuntime.PlatformPermit permit = context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
+        handleUntil(() -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+        return branch.scope().pendingCancel() == null
+            ? run(asked, waitedMs + context.services().clock().nowMs() - requestedMs)
+            : cancelledInQueue();
+      }
+    }
+
+    /**
+     * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded, it may have run
+     * on another node, so it is verified first; that needs no permit.
+     */
+    private Outcome cancelledInQueue() {
+      if (!branch.journal().holdsIntent()) {
+        return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+      }
+      branch.journal().outputCommit();
+      return done(verified());
+    }
+
+    /**
+     * Runs the attempt on this node.
+     *
+     * @param asked the permit to release when the body returns; null if none is needed
+     * @param waitedMs the time spent waiting to start, which does not count towards timeouts
+     */
+    private Outcome run(Places.@Nullable Asked asked, long waitedMs) {
+      branch.journal().outputCommit();
+      if (delivery == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecution()) {
+        return done(verified());
+      }
+      String unreadable = context.payloads().unreadable(type);
+      if (unreadable != null) {
+        String message = "what effect " + name + " returns could not be read back, so it was not run: " + unreadable;
+        return done(lasting(failure(new PayloadException(message)), ""));
+      }
+      Ran<T> ran;
+      try {
+        ran = execute(body, limitMs(waitedMs), true, asked);
+      } catch (Incarnation.ThreadDiscarded discarded) {
+        ended(LatencyRecorder.EffectEnd.INTERRUPTED);
+        throw discarded;
+      }
+      if (ran.cancelled() && ran.thrown() != null && delivery == Delivery.AT_LEAST_ONCE) {
+        ended(LatencyRecorder.EffectEnd.CANCELLED);
+        return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+      }
+      Result result = result(ran);
+      ended(end(result, ran.timedOut()));
+      return done(result instanceof Result.Unknown ? verified() : result);
+    }
+
+    private Result result(Ran<T> ran) {
+      Throwable thrown = ran.thrown();
+      return thrown == null
+          ? kept("what effect " + name + " returned", ran.value())
+          : failed(failure(thrown), ran.timedOut() || ran.cancelled(), cutShort(thrown));
+    }
+
+    private static LatencyRecorder.EffectEnd end(Result result, boolean timedOut) {
+      return switch (result) {
+        case Result.Value _ -> LatencyRecorder.EffectEnd.COMPLETED;
+        case Result.Failure _ -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
+        case Result.Unknown _ -> LatencyRecorder.EffectEnd.UNKNOWN;
+      };
+    }
+
+    /** Logs an exception and converts it to the form that the journal stores. */
+    private Result.Failure failure(Throwable thrown) {
+      try (WorkflowLog.Context _ = WorkflowLog.Context.of(context.info(), name, number)) {
+        return context.failure(shown(), thrown);
+      }
+    }
+
+    private void begins() {
+      beganNanos = context.services().runtime().nanoTime();
+      timed.set(true);
+    }
+
+    private void ended(LatencyRecorder.EffectEnd how) {
+      if (timed.compareAndSet(true, false)) {
+        long tookNanos = context.services().runtime().nanoTime() - beganNanos;
+        context.services().latencies().effectEnded(context.workflowType(), name, how, tookNanos);
+      }
+    }
+
+    /** Returns the outcome to record after a timeout while the body still occupies the branch's thread. */
+    private Outcome late(Throwable overdue) {
+      ended(LatencyRecorder.EffectEnd.TIMED_OUT);
+      return done(failure(overdue));
+    }
+
+    private String shown() {
+      return "attempt " + number + " of effect " + name;
+    }
+
+    private Outcome done(Result result) {
+      ArgumentPrints prints = number == 1 ? calledWith : null;
+      RunCounts.OfAttempt here = counts;
+      Map<String, Long> counted = here == null || context.services().capabilities().format() < Format.THIRD ? Map.of() : here.own();
+      return new Outcome.EffectDone(
+          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), shownInput, counted);
+    }
+
+    /** Encodes a value for the journal. If that fails, returns a failure stating that the effect has happened. */
+    private Result kept(String what, @Nullable T value) {
+      Result result = context.payload(what, type, value);
+      return result instanceof Result.Failure lost
+          ? lasting(lost, "; the effect was carried out, and is not run again")
+          : result;
+    }
+
+    /** Marks a failure so that no retry policy runs the effect again. */
+    private static Result.Failure lasting(Result.Failure failure, String consequence) {
+      List<String> supertypes = new ArrayList<>(failure.supertypes());
+      supertypes.add(RETURNED);
+      return new Result.Failure(failure.type(), failure.message() + consequence, supertypes, failure.origin());
+    }
+
+    /** How the execution of a body or verifier ended. */
+    private record Ran<R>(@Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
+
+    /**
+     * Runs the body or the verifier under the lease.
+     *
+     * @param cancellable true for the body, false for the verifier
+     * @param asked the queue permit; null if none is needed
+     */
+    private <R> Ran<R> execute(
+        EffectBody<? extends @Nullable R> what, long limitMs, boolean cancellable, Places.@Nullable Asked asked) {
+      long term = branch.effects().epoch();
+      ReportedProgress progress = new ReportedProgress(context, branch, term, firstPosition);
+      Supplier<TimeoutException> overdue =
+          () -> new TimeoutException(progress.silent() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs));
+      boolean repeatable = delivery == Delivery.AT_LEAST_ONCE;
+      EffectSlot.RunningEffect running =
+          branch.effects()
+              .begin(shown(), cancellable, limitMs, progress, repeatable ? () -> late(overdue.get()) : null, asked);
+      begun |= cancellable;
+      RunCounts.OfAttempt counting = context.counts().new OfAttempt();
+      if (cancellable) {
+        counts = counting;
+      }
+      String key = key(position);
+      EffectContext effect =
+          new EffectContext(
+              context.workflowId(),
+              name,
+              number,
+              key,
+              firstPosition == position ? key : key(firstPosition),
+              running.token(),
+              context.services().config().node(),
+              progress,
+              context.workflowType(),
+              context.headers(),
+              number > 1 || !branch.journal().continuesOwn(position),
+              counting);
+      if (cancellable) {
+        begins();
+      }
+      EngineRuntime runtime = context.services().runtime();
+      EngineRuntime.EffectRun here =
+          new EngineRuntime.EffectRun(name, context.info().run(), branch.path().label(), position);
+      AtomicReference<@Nullable R> value = new AtomicReference<>();
+      AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
+      Runnable work =
+          () -> {
+            EngineRuntime.@Nullable Cancellable alarm =
+                limitMs == NO_LIMIT
+                    ? null
+                    : runtime.schedule(limitMs, () -> branch.effects().timedOut(running));
+            progress.watch(heartbeatMs, () -> branch.effects().timedOut(running));
+            if (cancellable) {
+              runtime.atEffect(here, false);
+            }
+            runtime.lend(
+                () -> {
+                  try (WorkflowLog.Context _ = WorkflowLog.Context.of(context.info(), name, number)) {
+                    value.set(ScopedValue.where(Current.EFFECT, effect).call(() -> run(effect, what, cancellable)));
+                  } catch (Throwable any) {
+                    thrown.set(any);
+                  }
+                });
+            if (cancellable) {
+              runtime.atEffect(here, true);
+            }
+            if (alarm != null) {
+              alarm.cancel();
+            }
+            progress.end();
+            branch.effects().returned(running, thrown.get() != null);
+          };
+      boolean platform = platformThread && cancellable;
+      if (platform || !signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
+        // A stuck body on the branch's thread forces a rebuild of the run. That must not affect other branches or
+        // restart a verifier.
+        beside(running, platform, work);
+      } else {
+        work.run();
+      }
+      branch.effects().end();
+      // Reporting a timeout for a transaction that has committed would hide its rows from the workflow.
+      if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
+        return new Ran<>(running.wasLeft() ? null : value.get(), overdue.get(), true, running.cancelled());
+      }
+      return running.wasLeft()
+          ? new Ran<>(null, new InterruptedException("it was cancelled, and did not end"), false, true)
+          : new Ran<>(value.get(), thrown.get(), false, running.cancelled());
+    }
+
+    private <R extends @Nullable Object> R run(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
+      return isBody
+          ? Interception.effect(context.services(), effect, () -> what.run(effect))
+          : what.run(effect);
+    }
+
+    /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
+    private void beside(EffectSlot.RunningEffect running, boolean platform, Runnable work) {
+      InheritedVariables inherited = branch.scope().inherited();
+      branch.effects().runBeside(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
+      handleUntil(running::isOver, false);
+    }
+
+    /** Returns the timeout of an attempt that starts now. */
+    private long limitMs(long waitedMs) {
+      long leftMs =
+          deadlineMs == NO_LIMIT ? NO_LIMIT : Math.max(1, deadlineMs + waitedMs - context.services().clock().nowMs());
+      return Math.min(timeoutMs, leftMs);
+    }
+
+    /**
+     * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again only if the
+     * verifier rules the attempt out. That the target has no record of it is no proof, because a request may still be
+     * in flight.
+     */
+    private Result verified() {
+      EffectVerifier<T> asking = verifier;
+      if (asking == null) {
+        return Result.UNKNOWN;
+      }
+      for (int asked = 1; ; asked++) {
+        // Not cancellable: a cancelled run needs to know what to compensate.
+        Ran<Verified<T>> ran = execute(asking::verify, timeoutMs, false, null);
+        Throwable thrown = ran.thrown();
+        Verified<T> answer = ran.value();
+        if (answer != null) {
+          return switch (answer) {
+            case Verified.Happened<T> happened ->
+                kept("what the verification of effect " + name + " returned", happened.value());
+            case Verified.RuledOut<T> _ ->
+                new Result.Failure(RULED_OUT, "it was begun, did not happen, and cannot happen any more", List.of());
+            case Verified.Unknown<T> _ -> Result.UNKNOWN;
+          };
+        }
+        LOG.warn(
+            "effect {} of {} cannot be verified (attempt {})",
+            name,
+            context.workflowId(),
+            asked,
+            thrown == null ? null : context.services().discreet(thrown));
+        if (asked == VERIFICATIONS) {
+          return Result.UNKNOWN;
+        }
+        branch.pause(VERIFY_AGAIN_MS);
+      }
+    }
+
+    /**
+     * Returns the result to record for a failure. After a timeout or an interrupt, the result of an at-most-once
+     * effect is unknown. The retry policy may declare an exception thrown by the body as proof that the effect did not
+     * happen, but a timeout or cancellation by the engine never counts as proof.
+     */
+    private Result failed(Result.Failure failure, boolean timedOut, boolean cutShort) {
+      return delivery == Delivery.AT_MOST_ONCE && (timedOut || cutShort && !provesNotExecuted(failure))
+          ? Result.UNKNOWN
+          : failure;
+    }
+
+    private static boolean cutShort(Throwable thrown) {
+      return thrown instanceof InterruptedException
+          || thrown instanceof TimeoutException
+          || thrown instanceof InterruptedIOException
+          || thrown instanceof ClosedByInterruptException;
+    }
+  }
+}

@@ -1,0 +1,238 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Standby;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeRelease;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.Reencryption;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The workflow code of a run, if this node has it. Executes it on the main branch and records the run's result. */
+public final class RunCode {
+  private final RunServices services;
+  private final RunInfo info;
+
+  /** Null if the type is not registered on this node. */
+  private final @Nullable WorkflowType<?, ?> type;
+
+  /** A large input, until the first incarnation takes it. Later ones read it from the store. */
+  private volatile byte @Nullable [] firstInput;
+
+  public RunCode(RunServices services, RunInfo info) {
+    this.services = services;
+    this.info = info.withoutLargeInput();
+    firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
+    type = services.capabilities().types().find(info.type(), info.version());
+  }
+
+  private static final String TOO_EARLY = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
+
+  /** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
+  public static final class ContinueAsNew extends Error {
+    private static final long serialVersionUID = 1L;
+
+    /** The new run's input, as JSON. */
+    private final transient byte[] input;
+
+    /** Whether the new run takes over this run's children. */
+    private final boolean children;
+
+    ContinueAsNew(byte[] input, boolean children) {
+      super("the workflow continues as a new run", null, false, false);
+      this.input = input;
+      this.children = children;
+    }
+  }
+
+  /** Returns an error message if the type is not registered on this node, otherwise null. */
+  public @Nullable String missing() {
+    return type != null
+        ? null
+        : "workflow type " + info.type() + " version " + info.version() + " is not registered on node "
+            + services.config().node() + "; restart the node with a release that has it";
+  }
+
+  /** A hash of the code, by which nodes detect whether they run the same release. */
+  int print() {
+    return type == null ? 0 : CodePrint.of(type.code());
+  }
+
+  /**
+   * Whether this node may lack the code without being blocked: other nodes own the run, and it only stores the
+   * journal.
+   */
+  public boolean mayBeMissing() {
+    return info.ownerSlot() != info.slot();
+  }
+
+  /** Releases the large input, which must not stay in memory if the run does not start now. */
+  public void dropInput() {
+    firstInput = null;
+  }
+
+  /** The type's standby mode, which determines whether passive nodes run a shadow. */
+  public Standby standby() {
+    return type == null ? Standby.HOT : type.standby();
+  }
+
+  /**
+   * Executes the workflow from start to end, on the main branch's thread.
+   *
+   * @param timedOut whether the run timed out before its code finished
+   */
+  public void run(RunContext context, BooleanSupplier timedOut) {
+    if (type == null) {
+      throw new IllegalStateException(missing());
+    }
+    Branch branch = context.branch();
+    Outcome.Ended end = run(type, context);
+    if (branch.journal().take(new Operation.End(end)) == null) {
+      if (end.handsOnChildren() && services.capabilities().format() < Format.THIRD) {
+        end = Outcome.Ended.of(Result.Failure.of(new IllegalStateException(TOO_EARLY)));
+      }
+      boolean continues = end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
+      Outcome.Ended kept = kept(!continues && timedOut.getAsBoolean() ? late(end.result()) : end);
+      int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
+      String release = services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
+      Map<String, Long> counts = continues && services.capabilities().format() >= Format.THIRD ? context.counts().sums() : Map.of();
+      Outcome.Reencrypted reencrypted = continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
+      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.handsOnChildren(), counts, reencrypted));
+    }
+  }
+
+  /** Without this, a workflow that continues forever would need its first key forever. */
+  private Outcome.Reencrypted reencrypt(Branch branch, Result.Value nextInput) {
+    if (services.capabilities().format() < Format.FOURTH) {
+      return Outcome.Reencrypted.NONE;
+    }
+    Reencryption reencryption = new Reencryption(services.config().envelopes());
+    return branch.withKeys(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
+  }
+
+  /** Executes the workflow code. Anything that it throws becomes the run's result. */
+  @SuppressWarnings({"unchecked", "NullAway"}) // decode returns what the class says, or null for a type without input
+  private <I, O extends @Nullable Object> Outcome.Ended run(WorkflowType<I, O> known, RunContext context) {
+    try {
+      Payloads payloads = Payloads.of(info.format());
+      I input = (I) decodeInput(known.inputType(), context.branch());
+      if (info.origin().delayMs() > 0) {
+        context.sleep(Duration.ofMillis(info.origin().delayMs()));
+      }
+      O result = Interception.run(context, () -> known.code().run(context, input));
+      byte[] json = payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
+      int max = services.config().limits().maxPayloadBytes();
+      if (json.length > max) {
+        throw new LimitExceededException(
+            "the result of " + info.workflowId() + " has " + json.length + " bytes, more than the " + max
+                + " that a payload may have");
+      }
+      return Outcome.Ended.of(new Result.Value(json));
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (ContinueAsNew next) {
+      return Outcome.Ended.continued(next.input, next.children);
+    } catch (WorkflowCancelledException cancelled) {
+      RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
+      return new Outcome.Ended(status, Result.Failure.of(cancelled));
+    } catch (Throwable thrown) {
+      // Includes errors such as stack overflows: a misbehaving workflow must fail only itself.
+      return Outcome.Ended.of(Result.Failure.of(thrown));
+    }
+  }
+
+  private @Nullable Object decodeInput(Type inputType, Branch branch) {
+    String what = "the input of " + info.workflowId();
+    byte[] stored = takeInput(branch.incarnation());
+    byte[] json = branch.withKeys(() -> services.config().envelopes().open(what, stored));
+    return Payloads.of(info.format()).decode(what, inputType, json);
+  }
+
+  private byte[] takeInput(Incarnation incarnation) {
+    if (info.hasInput()) {
+      return info.input();
+    }
+    byte[] first = firstInput;
+    dropInput();
+    incarnation.checkAlive();
+    if (first != null) {
+      return first;
+    }
+    RunInfo stored = services.reader().info(info.slot(), info.run());
+    if (stored == null) {
+      incarnation.host().removed();
+      throw new Incarnation.ThreadDiscarded("the run was removed");
+    }
+    return stored.input();
+  }
+
+  /** Builds the end of a run that timed out before its code finished. */
+  private static Outcome.Ended late(Result came) {
+    Result.Failure late = Result.Failure.of(new TimeoutException(Outcome.Ended.LATE));
+    // Keep what the code threw, including failed compensations, as the cause.
+    Result.Failure cause = came instanceof Result.Failure failure ? failure : null;
+    return new Outcome.Ended(
+        RunStatus.TIMED_OUT,
+        new Result.Failure(late.type(), late.message(), late.supertypes(), new Result.Origin(List.of(), cause, List.of())));
+  }
+
+  /** Converts an end to its stored form, and logs it if it is a failure. Called only on the active node. */
+  private Outcome.Ended kept(Outcome.Ended end) {
+    if (!(end.result() instanceof Result.Failure failure)) {
+      return end;
+    }
+    if (end.status() != RunStatus.CANCELLED) {
+      services.failed(info.toString(), failure);
+    }
+    return new Outcome.Ended(end.status(), failure.keptIn(info.format()));
+  }
+
+  /**
+   * Chooses the next run's version: the newest that every member has, if it can decode the input. Old versions thus
+   * drain without intervention.
+   */
+  private int nextVersion(Result.Value input) {
+    WorkflowType<?, ?> newest = services.capabilities().startable(info.type());
+    if (newest == null) {
+      return Outcome.Ended.SAME_VERSION;
+    }
+    try {
+      Payloads.of(services.capabilities().format())
+          .decode("the input of " + info.workflowId(), newest.inputType(), input.json());
+      return newest.version();
+    } catch (PayloadException older) {
+      return Outcome.Ended.SAME_VERSION;
+    }
+  }
+
+  /**
+   * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
+   */
+  Type nextInputType(@Nullable Object input) {
+    if (input == null) {
+      return Void.class;
+    }
+    Type declared = type == null ? Object.class : type.inputType();
+    boolean fits = declared instanceof Payloads.Parts ? input instanceof Object[] : TypeRef.of(declared).rawClass().isInstance(input);
+    return fits && info.format() != Format.FIRST ? declared : input.getClass();
+  }
+}

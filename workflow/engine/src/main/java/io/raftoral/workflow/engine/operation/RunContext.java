@@ -1,0 +1,578 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.ContinueOptions;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.weave.RunOfFormat;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Implements the durable operations for one incarnation of a run. Each operation applies to the branch of the calling
+ * thread.
+ */
+public final class RunContext implements RunOfFormat {
+  private static final int MAX_NAME_CHARS = 128;
+
+  private final Incarnation incarnation;
+  private final RunInfo info;
+  private final RunServices services;
+  private final SignalReception signals;
+  private final BranchWaits waits;
+  private final Payloads payloads;
+  private final RunCounts counts;
+  private volatile @Nullable Logger logger;
+
+  /** Created on first use. Guarded by the run's lock. */
+  private @Nullable Children children;
+
+  public RunContext(Incarnation incarnation, RunHost host, RunServices services) {
+    this.incarnation = incarnation;
+    info = host.info();
+    this.services = services;
+    signals = new SignalReception(this);
+    waits = new BranchWaits(this, signals);
+    payloads = Payloads.of(info.format());
+    counts = new RunCounts(info.origin().counts());
+  }
+
+  @Override
+  public String workflowId() {
+    return info.workflowId();
+  }
+
+  @Override
+  public String workflowType() {
+    return info.type();
+  }
+
+  @Override
+  public int workflowVersion() {
+    return info.version();
+  }
+
+  @Override
+  public Map<String, String> headers() {
+    return info.origin().headers();
+  }
+
+  @Override
+  public Optional<Instant> dueTime() {
+    return info.dueTime();
+  }
+
+  @Override
+  public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, Class<? super T> type, T initial) {
+    return variable(name, type, type, initial, false);
+  }
+
+  @Override
+  public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial) {
+    return variable(name, type.type(), type.rawClass(), initial, true);
+  }
+
+  /** Returns the named variable, declaring it if needed. If {@code refines}, narrows an existing variable's type. */
+  private <T extends @Nullable Object> ReplicatedVar<T> variable(
+      String name, Type type, Class<?> raw, T initial, boolean refines) {
+    Branch branch = branch();
+    checkName("variable", name);
+    Variable<?> known = branch.scope().variable(name);
+    if (known == null) {
+      Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
+      branch.scope().variable(name, variable);
+      if (branch.path().equals(BranchPath.MAIN)) {
+        services.capabilities().types().declared(info, name, variable.written());
+      }
+      return variable;
+    }
+    boolean isKnown = refines ? known.raw().isAssignableFrom(raw) : known.raw() == raw;
+    if (!isKnown) {
+      throw new IllegalArgumentException(
+          "variable " + name + " of " + info.workflowId() + " holds " + known.type().getTypeName() + ", not "
+              + type.getTypeName());
+    }
+    if (refines) {
+      known.refine(type);
+    }
+    @SuppressWarnings("unchecked") // the same type, as was just checked
+    Variable<T> variable = (Variable<T>) known;
+    return variable;
+  }
+
+  @Override
+  public <T extends @Nullable Object> Effect<T> sideEffect(
+      String name, Class<? super T> type, EffectBody<T> body) {
+    checkName("effect", name);
+    return new EffectCall<>(this, name, type, body);
+  }
+
+  @Override
+  public <T extends @Nullable Object> Effect<T> sideEffect(String name, TypeRef<T> type, EffectBody<T> body) {
+    checkName("effect", name);
+    return new EffectCall<>(this, name, type.type(), body);
+  }
+
+  // --------------------------------------------------------------------------------------------- waiting
+
+  @Override
+  public void sleep(Duration duration) {
+    waits.await(Operation.Purpose.TIMER, () -> false, setTimer(Math.max(0, saturatedMs(duration))));
+  }
+
+  /** Converts a duration to milliseconds, rounding up and saturating at {@code Long.MAX_VALUE}. */
+  static long saturatedMs(Duration duration) {
+    try {
+      long ms = duration.toMillis();
+      // Rounded up so that a timer never fires early.
+      return duration.equals(Duration.ofMillis(ms)) || ms < 0 ? ms : ms + 1;
+    } catch (ArithmeticException tooLong) {
+      return duration.isNegative() ? 0 : Long.MAX_VALUE;
+    }
+  }
+
+  /** Records a timer and returns its deadline on the group clock. */
+  long setTimer(long durationMs) {
+    Outcome outcome =
+        branch().perform(
+            new Operation.SetTimer(durationMs),
+            () -> {
+              long nowMs = Math.max(services.clock().nowMs(), branch().scope().latestMs);
+              long deadlineMs = nowMs + Math.min(durationMs, Long.MAX_VALUE - 1 - nowMs);
+              return new Outcome.TimerSet(durationMs, deadlineMs);
+            });
+    return ((Outcome.TimerSet) outcome).deadlineMs();
+  }
+
+  @Override
+  public void await(BooleanSupplier condition) {
+    waits.await(Operation.Purpose.CONDITION, condition, BranchWaits.NO_TIMER);
+  }
+
+  @Override
+  public boolean await(BooleanSupplier condition, Duration timeout) {
+    return condition.getAsBoolean()
+        || waits.await(Operation.Purpose.CONDITION, condition, setTimer(Math.max(0, saturatedMs(timeout))));
+  }
+
+  @Override
+  public <T extends @Nullable Object> T receive(String signal, Class<? super T> type) {
+    return signals.receive(signal, type);
+  }
+
+  @Override
+  public <T> Optional<T> receive(String signal, Class<T> type, Duration timeout) {
+    return signals.receive(signal, type, setTimer(Math.max(0, saturatedMs(timeout))));
+  }
+
+  @Override
+  public <T> Optional<T> poll(String signal, Class<T> type) {
+    return signals.poll(signal, type);
+  }
+
+  @Override
+  public <T extends @Nullable Object> T receive(String signal, TypeRef<T> type) {
+    return signals.receive(signal, type.type());
+  }
+
+  @Override
+  public <T> Optional<T> receive(String signal, TypeRef<T> type, Duration timeout) {
+    return signals.receive(signal, type.type(), setTimer(Math.max(0, saturatedMs(timeout))));
+  }
+
+  @Override
+  public <T> Optional<T> poll(String signal, TypeRef<T> type) {
+    return signals.poll(signal, type.type());
+  }
+
+  @Override
+  public <T extends @Nullable Object> void onSignal(String signal, Class<? super T> type, Consumer<T> handler) {
+    signals.onSignal(signal, type, handler);
+  }
+
+  @Override
+  public <T extends @Nullable Object> void onSignal(String signal, TypeRef<T> type, Consumer<T> handler) {
+    signals.onSignal(signal, type.type(), handler);
+  }
+
+  @Override
+  public <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
+      String update, TypeRef<A> argument, TypeRef<R> result, Consumer<A> validator, Function<A, R> handler) {
+    signals.onUpdate(update, argument.type(), result.type(), validator, handler);
+  }
+
+  @Override
+  public <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
+      String update,
+      Class<? super A> argument,
+      Class<? super R> result,
+      Consumer<A> validator,
+      Function<A, R> handler) {
+    signals.onUpdate(update, argument, result, validator, handler);
+  }
+
+  // -------------------------------------------------------------------------------------------- branches
+
+  @Override
+  public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
+    return forks().all(tasks, ForkJoin.MAX_BRANCHES);
+  }
+
+  @Override
+  public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
+    return forks().all(tasks, atOnce);
+  }
+
+  @Override
+  public <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks) {
+    return forks().one(Outcome.Join.ANY, tasks);
+  }
+
+  @Override
+  public <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks) {
+    return forks().one(Outcome.Join.RACE, tasks);
+  }
+
+  @Override
+  public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose) {
+    return children().start(type, id, input, onClose, null);
+  }
+
+  @Override
+  public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
+    return children().start(type, id, input, onClose, queue);
+  }
+
+  @Override
+  public <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
+    return children().of(id, resultType.type());
+  }
+
+  @Override
+  public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
+    return branch().scope().saga(steps);
+  }
+
+  @Override
+  public long journalLength() {
+    return branch().journal().position();
+  }
+
+  @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  public <T> T continueAsNew(@Nullable Object input) {
+    return continueAsNew(input, ContinueOptions.DEFAULT);
+  }
+
+  @Override
+  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  public <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
+    Branch branch = branch();
+    branch.scope().checkIdle();
+    if (!branch.path().equals(BranchPath.MAIN)) {
+      throw new IllegalStateException("only the main branch of " + info.workflowId() + " can continue as a new run");
+    }
+    String what = "the input with which " + info.workflowId() + " continues";
+    byte[] json = payloads.encodeStable(what, incarnation.host().code().nextInputType(input), input);
+    if (fitting(what, json) instanceof Result.Failure tooLarge) {
+      throw exception(what, tooLarge);
+    }
+    throw new RunCode.ContinueAsNew(json, options.children());
+  }
+
+  // ---------------------------------------------------------------------------------------- determinism
+
+  @Override
+  public Instant now() {
+    BranchScope scope = branch().scope();
+    Outcome outcome =
+        branch().perform(
+            new Operation.ReadTime(), () -> new Outcome.TimeRead(Math.max(services.clock().nowMs(), scope.latestMs)));
+    if (outcome instanceof Outcome.TimeRead read) {
+      scope.latestMs = read.timeMs();
+    }
+    return Instant.ofEpochMilli(scope.latestMs);
+  }
+
+  @Override
+  public UUID randomUuid() {
+    Outcome outcome = branch().perform(new Operation.DrawUuid(), () -> new Outcome.UuidDrawn(drawUuid()));
+    if (outcome instanceof Outcome.UuidDrawn drawn) {
+      return drawn.uuid();
+    }
+    throw new IllegalStateException("not the outcome of a UUID: " + outcome);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    UUID seed = randomUuid();
+    return RandomGeneratorFactory.of("L64X128MixRandom")
+        .create(seed.getMostSignificantBits() ^ seed.getLeastSignificantBits());
+  }
+
+  /** Generates a UUID of version 4, variant 2 (RFC 9562, section 5.4). */
+  private UUID drawUuid() {
+    long most = services.runtime().randomLong();
+    long least = services.runtime().randomLong();
+    return new UUID(most & ~0xF000L | 0x4000L, least & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
+  }
+
+  @Override
+  public <T extends @Nullable Object> T compute(String name, Class<? super T> type, Supplier<T> computation) {
+    return computed(name, type, computation);
+  }
+
+  @Override
+  public <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation) {
+    return computed(name, type.type(), computation);
+  }
+
+  private <T extends @Nullable Object> T computed(String name, Type type, Supplier<T> computation) {
+    checkName("computation", name);
+    Outcome outcome =
+        branch().perform(
+            new Operation.Compute(name),
+            () -> {
+              Result result;
+              try {
+                T value = computation.get();
+                result = payload("what computation " + name + " returned", type, value);
+              } catch (Throwable thrown) {
+                // Record errors too: otherwise only the active replica would throw, and all others would diverge.
+                result = failure("computation " + name, thrown);
+              }
+              return new Outcome.Computed(name, result);
+            });
+    if (outcome instanceof Outcome.Computed computed) {
+      return value("computation " + name, type, computed.result());
+    }
+    throw new IllegalStateException("not the outcome of a computation: " + outcome);
+  }
+
+  @Override
+  public int version(String changeId, int newest) {
+    checkName("change", changeId);
+    if (newest < 1) {
+      throw new IllegalArgumentException("the version of change " + changeId + " must be at least 1");
+    }
+    Branch branch = branch();
+    branch.scope().checkIdle();
+    Integer known = branch.scope().version(changeId);
+    if (known != null) {
+      return known;
+    }
+    int version = branch.journal().takeVersion(new Operation.MarkVersion(changeId));
+    if (version == BranchJournal.NO_VERSION) {
+      version = newest;
+      branch.journal().produce(new Outcome.VersionMarked(changeId, newest));
+    }
+    branch.scope().version(changeId, version);
+    services.changes().came(changeId, version);
+    return version;
+  }
+
+  @Override
+  public Logger logger() {
+    Logger present = logger;
+    if (present == null) {
+      present = WorkflowLog.logger(this);
+      logger = present;
+    }
+    return present;
+  }
+
+  @Override
+  public void commit() {
+    Branch branch = branch();
+    branch.scope().checkIdle();
+    branch.journal().outputCommit();
+  }
+
+  // --------------------------------------------------------------------------------------------- internal
+
+  private ForkJoin forks() {
+    return new ForkJoin(this, incarnation, incarnation.host());
+  }
+
+  private Children children() {
+    try (ShortLock _ = incarnation.host().hold()) {
+      if (children == null) {
+        children = new Children(this);
+      }
+      return children;
+    }
+  }
+
+  SignalReception signals() {
+    return signals;
+  }
+
+  /** Returns the counters that the run's side effects update. */
+  RunCounts counts() {
+    return counts;
+  }
+
+  BranchWaits waits() {
+    return waits;
+  }
+
+  /** Returns the payload codec for this run's format. */
+  Payloads payloads() {
+    return payloads;
+  }
+
+  /** Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized. */
+  Result payload(String what, Type type, @Nullable Object value) {
+    try {
+      return fitting(what, payloads.encode(what + " in " + info.workflowId(), type, value));
+    } catch (Throwable failed) {
+      // Includes errors from the value's own code: only the active replica sees them, so they must be recorded.
+      return failure(failed);
+    }
+  }
+
+  @Override
+  public int format() {
+    return info.format();
+  }
+
+  /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
+  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // written as T; null only if T may be
+  <T extends @Nullable Object> T value(String what, Type type, Result result) {
+    return switch (result) {
+      case Result.Value v -> {
+        incarnation.retainsJson(v.json().length);
+        yield (T) payloads.decode("the outcome of " + what, type, v.json());
+      }
+      case Result.Failure f -> throw exception(what, f);
+      case Result.Unknown u ->
+          throw new OutcomeUnknownException(
+              what + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
+    };
+  }
+
+  /** Converts a recorded failure to an exception. Limit and payload exceptions keep their type; others are wrapped. */
+  static RuntimeException exception(String what, Result.Failure failure) {
+    if (failure.type().equals(LimitExceededException.class.getName())) {
+      return failure.explain(new LimitExceededException(failure.message()));
+    }
+    if (failure.type().equals(PayloadException.class.getName())) {
+      return failure.explain(new PayloadException(failure.message()));
+    }
+    return failure.explain(new SideEffectFailedException(what, failure.type(), failure.message()));
+  }
+
+  /** Converts an exception to the form that this run's journal stores. */
+  Result.Failure failure(Throwable thrown) {
+    return Result.Failure.of(thrown).keptIn(info.format());
+  }
+
+  /** Logs an exception that only this node sees, and converts it to the form that the journal stores. */
+  Result.Failure failure(String what, Throwable thrown) {
+    Result.Failure failure = Result.Failure.of(thrown);
+    services.failed(what + " of " + info.workflowId(), failure);
+    return failure.keptIn(info.format());
+  }
+
+  /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
+  Result fitting(String what, byte[] json) {
+    int max = services.config().limits().maxPayloadBytes();
+    return json.length <= max
+        ? new Result.Value(json)
+        : failure(
+            new LimitExceededException(
+                what + " in " + info.workflowId() + " has " + json.length + " bytes as JSON, more than the " + max
+                    + " that a payload may have"));
+  }
+
+  /** Returns the JSON of a stored value, decrypting it if necessary. */
+  byte[] opened(String what, byte[] stored) {
+    return Envelopes.isSealed(stored) ? branch().withKeys(() -> services.config().envelopes().open(what, stored)) : stored;
+  }
+
+  /** Returns whether a cancellation has been delivered to the current branch. */
+  boolean wasCancelled() {
+    return branch().scope().wasCancelled();
+  }
+
+  /** Returns the branch of the calling thread. */
+  public Branch branch() {
+    Branch branch = Branch.current();
+    if (branch == null || branch.incarnation() != incarnation) {
+      throw new IllegalStateException(
+          "the context of " + info.workflowId() + " was used on " + Thread.currentThread().getName()
+              + "; workflow code has to stay on its own thread");
+    }
+    return branch;
+  }
+
+  RunServices services() {
+    return services;
+  }
+
+  RunInfo info() {
+    return info;
+  }
+
+  static void checkName(String what, String name) {
+    if (name.isEmpty() || name.length() > MAX_NAME_CHARS) {
+      throw new IllegalArgumentException(
+          what + " name must have 1 to " + MAX_NAME_CHARS + " characters, but has " + name.length());
+    }
+    if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
+      throw new IllegalArgumentException(what + " name \"" + name + "\" holds half of a surrogate pair");
+    }
+  }
+
+  /** Fast path: every operation's name is checked, and almost none contains surrogates. */
+  private static boolean hasSurrogates(String name) {
+    for (int i = 0; i < name.length(); i++) {
+      if (Character.isSurrogate(name.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

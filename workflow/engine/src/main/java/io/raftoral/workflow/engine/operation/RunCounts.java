@@ -1,0 +1,60 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.EffectCounts;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The counters that a run's side effects increment. The totals are derived from the journal and the initial values.
+ */
+final class RunCounts {
+  /** Sorted by name. */
+  private volatile Map<String, Long> sums;
+
+  RunCounts(Map<String, Long> before) {
+    sums = before;
+  }
+
+  private static Map<String, Long> sum(Map<String, Long> one, Map<String, Long> other) {
+    TreeMap<String, Long> sum = new TreeMap<>(one);
+    other.forEach((name, amount) -> sum.merge(name, amount, Long::sum));
+    return Collections.unmodifiableMap(sum);
+  }
+
+  /** Adds the counts of a finished attempt. */
+  synchronized void add(Map<String, Long> counted) {
+    if (!counted.isEmpty()) {
+      sums = sum(sums, counted);
+    }
+  }
+
+  Map<String, Long> sums() {
+    return sums;
+  }
+
+  /** The counters of an attempt in flight, on the node that runs it. */
+  final class OfAttempt implements EffectCounts {
+    private volatile Map<String, Long> own = Map.of();
+
+    /** The amounts that this attempt has added. */
+    Map<String, Long> own() {
+      return own;
+    }
+
+    @Override
+    public synchronized void add(String name, long amount) {
+      RunContext.checkName("count", name);
+      Map<String, Long> all = sums();
+      if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
+        throw new IllegalStateException("a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
+      }
+      own = sum(own, Map.of(name, amount));
+    }
+
+    @Override
+    public Map<String, Long> sums() {
+      return sum(sums, own);
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** One incarnation's copy of a replicated variable. */
+public final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
+  private final RunContext context;
+  private final Branch owner;
+  private final String name;
+  private final Class<?> raw;
+
+  /** Written by the owning branch, which may add type arguments later. Also read by queries. */
+  private volatile Type type;
+
+  private final T initial;
+  private T value;
+
+  /** The JSON size of the last assigned value. */
+  private int valueBytes;
+
+  Variable(RunContext context, Branch owner, String name, Type type, Class<?> raw, T initial) {
+    this.context = context;
+    this.owner = owner;
+    this.name = name;
+    this.type = type;
+    this.raw = raw;
+    this.initial = initial;
+    value = initial;
+  }
+
+  /** The initial value as JSON. Any thread. */
+  public byte[] initialJson() {
+    return context.payloads().encode("variable " + name, written(), initial);
+  }
+
+  Type type() {
+    return type;
+  }
+
+  /** The class with which the variable was first declared. */
+  Class<?> raw() {
+    return raw;
+  }
+
+  /** The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep their encoding. */
+  Type written() {
+    return context.info().format() == Format.FIRST ? raw : type;
+  }
+
+  /** Replaces the type with one that includes its type arguments. */
+  void refine(Type known) {
+    type = known;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public T get() {
+    Branch reader = Branch.current();
+    if (reader != null && reader != owner && !owner.isFinished() && !reader.scope().isWithin(owner.scope())) {
+      throw foreign("read");
+    }
+    return InheritedVariables.valueOf(this, name, value);
+  }
+
+  @Override
+  public void set(T changed) {
+    if (context.branch() != owner) {
+      throw foreign("assigned");
+    }
+    String what = "variable " + name;
+    byte[] json =
+        context
+            .payloads()
+            .encodeStable(what + " of " + context.info().workflowId(), written(), changed);
+    Outcome outcome =
+        owner.perform(
+            new Operation.Assign(name, json), () -> new Outcome.Assigned(name, context.fitting(what, json)));
+    if (outcome instanceof Outcome.Assigned assigned && assigned.result() instanceof Result.Failure refused) {
+      throw RunContext.exception(what, refused);
+    }
+    value = changed;
+    if (json.length != valueBytes) {
+      owner.incarnation().retainsJson(json.length - valueBytes);
+      valueBytes = json.length;
+    }
+  }
+
+  private IllegalStateException foreign(String what) {
+    return new IllegalStateException(
+        "variable " + name + " of " + context.info().workflowId() + " belongs to another branch and cannot be " + what
+            + " here: branches run in a nondeterministic order. Return the value from the branch, and assign it"
+            + " after the branches are joined");
+  }
+
+  @Override
+  public T update(UnaryOperator<T> change) {
+    T changed = change.apply(value);
+    set(changed);
+    return changed;
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The operations that workflow code calls through {@code RunContext}: variables, side effects, timers, signals, child
+ * workflows and parallel branches. Each records its outcome through its {@code Branch}.
+ */
+@NullMarked
+package io.raftoral.workflow.engine.operation;
+
+import org.jspecify.annotations.NullMarked;

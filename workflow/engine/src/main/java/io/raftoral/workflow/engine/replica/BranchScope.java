@@ -1,0 +1,362 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.Current;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.engine.operation.RunCode;
+import io.raftoral.workflow.engine.operation.Variable;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The workflow-level state of one branch: its variables, handlers, versions, sagas and cancellation status.
+ *
+ * <p>It also decides which operations are allowed: none inside another operation, none that waits inside a handler,
+ * and none beyond the journal limit. Confined to the branch's thread unless noted otherwise.
+ */
+public final class BranchScope {
+  private final Branch branch;
+  private final RunHost host;
+  private final RunLimits limits;
+  private final @Nullable BranchScope parent;
+
+  /** Also read by an effect that runs on a separate thread, and by queries. Allocated on first use. */
+  private volatile Map<String, Variable<?>> variables = Map.of();
+
+  /** Keyed by signal or update name. Copied on write, read by any thread. */
+  private volatile Map<String, Handler> handlers = Map.of();
+
+  /**
+   * The versions that the branch has looked up, by change ID. Allocated on first use, since few workflows have any.
+   */
+  private Map<String, Integer> versions = Map.of();
+
+  /** The signals and updates that an ancestor handles. It continues to do so while it waits for this branch. */
+  private final Set<String> handledAbove;
+
+  /** The latest time that this branch has observed, so that its clock never goes backwards. */
+  public long latestMs;
+
+  /** The operation being executed, inside which no other may start; or null. */
+  private @Nullable Operation busyWith;
+
+  /** Whether the thread is in an interceptor, rather than in the code that it wraps. */
+  public boolean intercepted;
+
+  /** The signal or update that is being handled, or null. */
+  public @Nullable String handling;
+
+  /** The error message, set once the journal is full. */
+  private @Nullable String limitReached;
+
+  /** The error message, set once the extra journal capacity for saga compensation is exhausted too. */
+  private @Nullable String undoLimitReached;
+
+  /** Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt later operations. */
+  private boolean outerDelivered;
+
+  /** Whether this branch's own cancellation has been delivered. */
+  private boolean ownDelivered;
+
+  /** The number of nested sagas that are compensating. No cancellation is delivered until it is zero. */
+  private int undoing;
+
+  /** Whether this branch was forked by a compensation in an ancestor. */
+  private final boolean undoesAbove;
+
+  /** Why this branch was cancelled, or null. Written by the parent's thread. */
+  private volatile @Nullable String ownReason;
+
+  /**
+   * The handler for the signals or updates of one name.
+   *
+   * @param update whether it handles updates
+   * @param argument the payload type
+   * @param result the result type of an update; {@code Void.class} for a signal
+   */
+  public record Handler(
+      boolean update,
+      Type argument,
+      Type result,
+      Consumer<@Nullable Object> validator,
+      Function<@Nullable Object, @Nullable Object> code) {}
+
+  BranchScope(Branch branch, RunHost host, RunServices services, @Nullable BranchScope parent, long latestMs) {
+    this.branch = branch;
+    this.host = host;
+    limits = services.config().limits();
+    this.parent = parent;
+    this.latestMs = latestMs;
+    if (parent == null) {
+      handledAbove = Set.of();
+    } else {
+      handledAbove = new TreeSet<>(parent.handledAbove);
+      handledAbove.addAll(parent.handled());
+    }
+    undoesAbove = parent != null && parent.isUndoing();
+    outerDelivered = parent != null && (parent.outerDelivered || parent.ownDelivered || parent.undoing > 0);
+  }
+
+  // -------------------------------------------------------------------------------- allowed operations
+
+  /** Throws if {@code operation} is not allowed now. */
+  void checkMayBegin(Operation operation) {
+    checkIdle();
+    String full = hasRoomToUndo() ? undoLimitReached : limitReached;
+    if (full != null) {
+      throw new LimitExceededException(full);
+    }
+    if (handling != null && operation.isCancellable()) {
+      throw new IllegalStateException(
+          "\"" + operation.shown() + "\" in the handler of \"" + handling + "\" of " + host.info().workflowId()
+              + ": a handler may change variables but must not wait; move this call to the workflow's main code");
+    }
+  }
+
+  /** Throws if called inside an effect, a computation or an interceptor. */
+  public void checkIdle() {
+    String inside = inside();
+    if (inside != null) {
+      throw new IllegalStateException(
+          "a durable operation was called inside \"" + inside + "\" of " + host.info().workflowId()
+              + "; effects, computations and interceptors may not use the workflow's context");
+    }
+  }
+
+  private @Nullable String inside() {
+    if (Current.EFFECT.isBound()) {
+      // The effect may be on a separate thread, while the branch executes something else.
+      EffectContext effect = Current.EFFECT.get();
+      return Operation.Effect.shown(effect.effect(), effect.attempt());
+    }
+    return busyWith != null ? busyWith.shown() : intercepted ? "an interceptor" : null;
+  }
+
+  /** Executes an operation on this node and returns its outcome. No other operation may start meanwhile. */
+  Outcome act(Operation operation, Supplier<Outcome> action) {
+    if (journalIsFull()) {
+      return new Outcome.LimitReached(
+          "the journal of " + host.info().workflowId() + " has reached its limit of " + maxJournal()
+              + " positions; split the work into several runs");
+    }
+    busyWith = operation;
+    try {
+      return action.get();
+    } finally {
+      busyWith = null;
+    }
+  }
+
+  /** Runs a handler while an effect is in flight. The handler may perform operations. */
+  public void handleMeanwhile(Runnable handler) {
+    Operation before = busyWith;
+    busyWith = null;
+    try {
+      handler.run();
+    } finally {
+      busyWith = before;
+    }
+  }
+
+  /** Whether the journal has no capacity for another operation. */
+  public boolean journalIsFull() {
+    // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use one more.
+    return branch.incarnation().passed() + 2 >= maxJournal();
+  }
+
+  /** The journal limit, which is doubled for saga compensation. */
+  private long maxJournal() {
+    return hasRoomToUndo() ? 2L * limits.maxJournal() : limits.maxJournal();
+  }
+
+  /** Whether the branch is compensating and gets extra journal capacity. Runs of the first format get none. */
+  private boolean hasRoomToUndo() {
+    return isUndoing() && host.info().format() != Format.FIRST;
+  }
+
+  /** Delivers an outcome to the workflow code: returns it, or throws if it is a cancellation or a reached limit. */
+  Outcome passed(Outcome outcome) {
+    switch (outcome) {
+      case Outcome.LimitReached reached -> {
+        if (hasRoomToUndo()) {
+          undoLimitReached = reached.message();
+        } else {
+          limitReached = reached.message();
+        }
+        throw new LimitExceededException(reached.message());
+      }
+      case Outcome.Cancelled cancelled -> {
+        cancelDelivered();
+        throw new WorkflowCancelledException(cancelled.reason());
+      }
+      case Outcome.TimerFired fired -> latestMs = Math.max(latestMs, fired.atMs());
+      default -> {}
+    }
+    return outcome;
+  }
+
+  // -------------------------------------------------------------------------------- cancellation and sagas
+
+  /** The reason of a cancellation that has not been delivered and can be now, or null. */
+  public @Nullable String pendingCancel() {
+    if (undoing > 0) {
+      return null;
+    }
+    String outer = outerDelivered ? null : parent == null ? host.cancelReason() : parent.requested();
+    return outer != null ? outer : ownDelivered ? null : ownReason;
+  }
+
+  private @Nullable String requested() {
+    String own = ownReason;
+    return own != null ? own : parent == null ? host.cancelReason() : parent.requested();
+  }
+
+  /** Records that the cancellation has been delivered to the workflow code. */
+  public void cancelDelivered() {
+    outerDelivered = true;
+    ownDelivered = true;
+  }
+
+  /**
+   * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry of its own: replay
+   * registers the compensations again, and they perform operations like any other code.
+   */
+  public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
+    ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
+    branch.incarnation().opensSaga(branch);
+    try {
+      return steps.run(compensations::push);
+    } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
+      throw engine;
+    } catch (Throwable failed) {
+      // Cancellation is deferred until compensation has finished.
+      undoing++;
+      try {
+        compensate(compensations, failed);
+      } finally {
+        undoing--;
+      }
+      throw failed;
+    } finally {
+      branch.incarnation().closesSaga();
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
+  private void compensate(ArrayDeque<Saga.Compensation> compensations, Throwable why) {
+    while (!compensations.isEmpty()) {
+      try {
+        compensations.pop().run();
+      } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
+        throw engine;
+      } catch (Throwable failed) {
+        // Continue with the remaining compensations, and report the original failure.
+        if (failed != why) {
+          why.addSuppressed(failed);
+        }
+        if (branch.journal().isLive()) {
+          // Code that catches the original failure may never inspect its suppressed exceptions.
+          branch.services().failed("a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
+        }
+      }
+    }
+  }
+
+  private boolean isUndoing() {
+    return undoing > 0 || undoesAbove;
+  }
+
+  public boolean wasCancelled() {
+    return outerDelivered || ownDelivered;
+  }
+
+  /** Requests the cancellation of this branch, because another branch has decided the join. Any thread. */
+  public void cancel(String reason) {
+    ownReason = reason;
+  }
+
+  // ---------------------------------------------------------------- handlers, versions and variables
+
+  public void handler(String name, Handler handler) {
+    Map<String, Handler> more = new TreeMap<>(handlers);
+    more.put(name, handler);
+    handlers = more;
+  }
+
+  /** This branch's handler for a signal or update, or null. Any thread. */
+  public @Nullable Handler handler(String name) {
+    return handlers.get(name);
+  }
+
+  /** The sorted names of the signals and updates that this branch handles. The returned set never changes. */
+  public Set<String> handled() {
+    return handlers.keySet();
+  }
+
+  /** Whether this branch or an ancestor has a handler for the signal or update. */
+  public boolean isHandled(String name) {
+    return handlers.containsKey(name) || handledAbove.contains(name);
+  }
+
+  /**
+   * The values that a branch or effect started now inherits from this branch and its ancestors. Called on the branch's
+   * thread.
+   */
+  public InheritedVariables inherited() {
+    InheritedVariables above = InheritedVariables.current();
+    if (handlers.isEmpty()) {
+      return above;
+    }
+    Map<String, InheritedVariables.Inherited> own = new TreeMap<>();
+    variables.forEach((name, variable) -> own.put(name, new InheritedVariables.Inherited(variable, variable.get())));
+    return above.with(own);
+  }
+
+  public void version(String change, int version) {
+    if (versions.isEmpty()) {
+      versions = new HashMap<>();
+    }
+    versions.put(change, version);
+  }
+
+  /** The run's version for a change ID, or null if this branch has not looked it up. */
+  public @Nullable Integer version(String change) {
+    return versions.get(change);
+  }
+
+  /** Registers a variable that this branch has declared. */
+  public void variable(String name, Variable<?> variable) {
+    if (variables.isEmpty()) {
+      variables = new ConcurrentHashMap<>();
+    }
+    variables.put(name, variable);
+  }
+
+  /** Finds a variable of this branch or an ancestor; null if there is none. */
+  public @Nullable Variable<?> variable(String name) {
+    Variable<?> own = variables.get(name);
+    return own != null || parent == null ? own : parent.variable(name);
+  }
+
+  /** Whether {@code other} is this scope or one of its ancestors. */
+  public boolean isWithin(BranchScope other) {
+    return this == other || parent != null && parent.isWithin(other);
+  }
+}

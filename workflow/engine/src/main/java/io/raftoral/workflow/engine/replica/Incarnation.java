@@ -1,0 +1,495 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.operation.RunContext;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The threads of a run's branches on this node, from their creation until they are discarded together.
+ *
+ * <p>An incarnation starts passive: its branches read outcomes from their journals. When the first branch becomes
+ * active, the incarnation gets an {@code Author}, which consists of the epoch and its number. It never becomes passive
+ * again: it finishes the run, or is discarded and replaced by another incarnation.
+ */
+public final class Incarnation {
+  private static final Logger LOG = QueuedLog.of(Incarnation.class);
+
+  /** How often a replica that lacks an encryption key checks for it. */
+  private static final long KEY_CHECK_MS = 5_000;
+
+  private final RunHost host;
+  private final RunServices services;
+  private final long number;
+  private final RunContext context;
+
+  /**
+   * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary catch blocks let it
+   * pass. Swallowing it has no effect: every later operation throws it again, and the code's result is ignored.
+   */
+  public static final class ThreadDiscarded extends Error {
+    private static final long serialVersionUID = 1L;
+
+    public ThreadDiscarded(String reason) {
+      super("this replica of the workflow was discarded: " + reason, null, false, false);
+    }
+  }
+
+  // Guarded by the run's lock.
+  private int openSagas;
+
+  /** The number of effects in flight. They share one fencing token. */
+  private int runningEffects;
+
+  private long token;
+  private @Nullable OutcomeOrder order;
+
+  /** Null until the incarnation is started. */
+  private @Nullable Branch main;
+
+  /** All branches, including the main one. Null until the first fork, since most runs never fork. */
+  private @Nullable TreeMap<BranchPath, Branch> forked;
+
+  private @Nullable Author author;
+
+  /**
+   * The sequence numbers of the signals that this incarnation has received. They may still be in the applied inbox.
+   */
+  private Set<Long> claimed = Set.of();
+
+  /** The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting. */
+  private Map<String, Set<Branch>> waitingForChild = Map.of();
+
+  /**
+   * The branches that are about to be forked. Each function updates a head that was read from the store with what has
+   * been applied since the branch was registered here.
+   */
+  private Map<BranchPath, UnaryOperator<BranchHead>> coming = Map.of();
+
+  /** The number of positions replayed or produced, summed over all branches. */
+  private final AtomicLong passed = new AtomicLong();
+
+  /** Growth of its estimated size that the memory budget has not been charged yet. */
+  private final AtomicLong unchargedBytes = new AtomicLong();
+
+  /** Why this incarnation was discarded, or null. Written under the lock; also read without it, to stop early. */
+  private volatile @Nullable String death;
+
+  Incarnation(RunHost host, RunServices services, long number) {
+    this.host = host;
+    this.services = services;
+    this.number = number;
+    context = new RunContext(this, host, services);
+  }
+
+  // -------------------------------------------------------------------------------- any thread
+
+  /** The context that workflow code sees, shared by all branches. */
+  RunContext context() {
+    return context;
+  }
+
+  public RunHost host() {
+    return host;
+  }
+
+  /** Throws {@link ThreadDiscarded} if this incarnation was discarded. */
+  public void checkAlive() {
+    String why = death;
+    if (why != null) {
+      throw new ThreadDiscarded(why);
+    }
+  }
+
+  /** Whether this incarnation has not been discarded. */
+  boolean isAlive() {
+    return death == null;
+  }
+
+  /** The number of positions replayed or produced, summed over all branches. */
+  public long passed() {
+    return passed.get();
+  }
+
+  /** Counts a position that a branch has replayed or produced. */
+  void passedOne() {
+    passed.incrementAndGet();
+  }
+
+  /** Adjusts the memory estimate by a change, positive or negative, in the JSON size of the workflow's values. */
+  public void retainsJson(long bytes) {
+    grows(Residency.DECODED_FACTOR * bytes);
+  }
+
+  /** Small changes are charged together, so that most steps take no lock for them. */
+  private void grows(long bytes) {
+    if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
+      try (ShortLock _ = host.hold()) {
+        if (host.isCurrent(this)) {
+          host.residency().resized(this, unchargedBytes.getAndSet(0));
+        }
+      }
+    }
+  }
+
+  /** Registers a saga that a branch opens. Does not return if the run is about to be ended by its timeout. */
+  void opensSaga(Branch branch) {
+    branch.until(
+        () -> {
+          boolean allowed = host.allowsSaga();
+          openSagas += allowed ? 1 : 0;
+          return allowed;
+        });
+  }
+
+  /** Unregisters a saga that has ended. */
+  void closesSaga() {
+    try (ShortLock _ = host.hold()) {
+      openSagas--;
+    }
+  }
+
+  /** Claims a signal for the calling branch. Returns false if a branch of this incarnation has already received it. */
+  public boolean tryClaim(long sequence) {
+    try (ShortLock _ = host.hold()) {
+      if (claimed.isEmpty()) {
+        claimed = new HashSet<>();
+      }
+      return claimed.add(sequence);
+    }
+  }
+
+  /** Whether no branch of this incarnation has received the signal. */
+  public boolean isUnclaimed(long sequence) {
+    try (ShortLock _ = host.hold()) {
+      return !claimed.contains(sequence);
+    }
+  }
+
+  /** Blocks the replica after an engine failure. Failures of workflow code are results and do not come here. */
+  void failed(Throwable unexpected) {
+    LOG.error("the engine failed while it ran {} on node {}", host.info(), services.config().node(), unexpected);
+    try (ShortLock _ = host.hold()) {
+      if (mayBeBlocked()) {
+        host.block(
+            RunProblem.of(
+                RunProblem.Kind.ENGINE_FAILURE, "the engine failed while it ran this replica: " + unexpected));
+      }
+    }
+  }
+
+  /**
+   * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once {@code again} succeeds.
+   */
+  void lacksKey(PayloadException why, Supplier<?> again) {
+    try (ShortLock _ = host.hold()) {
+      if (!mayBeBlocked()) {
+        return;
+      }
+      String message = why.getMessage() + "; the workflow resumes on this node once that is fixed";
+      host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
+    }
+    lookForKey(again);
+  }
+
+  /**
+   * Returns whether this incarnation is still needed, and so should be reported as blocked. The shadow of a finished
+   * run is discarded instead. Requires the lock.
+   */
+  private boolean mayBeBlocked() {
+    if (host.isCurrent(this) && host.isOver()) {
+      host.removed();
+    }
+    return host.isCurrent(this);
+  }
+
+  private void lookForKey(Supplier<?> again) {
+    var _ =
+        services.runtime().schedule(
+            KEY_CHECK_MS,
+            () -> {
+              if (host.isWaitingForKey()) {
+                try {
+                  var _ = again.get();
+                  host.decide(true);
+                } catch (PayloadException still) {
+                  lookForKey(again);
+                }
+              }
+            });
+  }
+
+  /**
+   * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The read happens outside
+   * the run's lock: a reader may have to wait for the store and then for a carrier thread, which would stall the apply
+   * thread.
+   */
+  public List<BranchHead> expect(List<BranchPath> paths) {
+    try (ShortLock _ = host.hold()) {
+      checkAlive();
+      if (coming.isEmpty()) {
+        coming = new HashMap<>();
+      }
+      paths.forEach(path -> coming.put(path, UnaryOperator.identity()));
+    }
+    return paths.stream().map(path -> services.reader().branch(host.info(), path)).toList();
+  }
+
+  /** Handles the refusal of a proposal. Called on the driver's thread. */
+  void refused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
+    try (ShortLock _ = host.hold()) {
+      if (branch.journal().refused(proposal, reason, death == null)) {
+        return;
+      }
+      if (death != null) {
+        host.refused(this);
+      } else if (host.isCurrent(this)) {
+        host.discardAndRebuild("a proposal was refused (" + reason + ")");
+      }
+    }
+  }
+
+  /** Resends a refused proposal after its backoff. */
+  void resend(Branch branch, BranchJournal.Proposal proposal) {
+    try (ShortLock _ = host.hold()) {
+      if (death == null) {
+        branch.journal().resend(proposal);
+        branch.wakeUp();
+      }
+    }
+  }
+
+  // -------------------------------------------------------------------------------- under the run's lock
+
+  /** Starts the main branch. */
+  void start() {
+    main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
+    main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
+  }
+
+  /** Creates a branch that was {@linkplain #expect registered} before. */
+  public Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
+    grows(Residency.BRANCH_BYTES);
+    checkAlive();
+    if (forked == null) {
+      forked = new TreeMap<>();
+      forked.put(parent.path(), parent);
+    }
+    BranchHead head = Objects.requireNonNull(coming.remove(path)).apply(read);
+    Branch branch = new Branch(this, host, services, path, head, parent, emptyBase);
+    forked.put(path, branch);
+    return branch;
+  }
+
+  /** Called when outcomes have been applied to a branch that has not been created here, or has been removed. */
+  void advancedUnseen(BranchPath path, BranchHead head) {
+    if (coming.containsKey(path)) {
+      coming.put(path, read -> read.next() > head.next() ? read : head);
+    }
+  }
+
+  /** Called when an intent has been applied to a branch that has not been created here, or has been removed. */
+  void intentHeldUnseen(BranchPath path, Author by, long position) {
+    UnaryOperator<BranchHead> before = coming.get(path);
+    if (before != null) {
+      coming.put(path, read -> before.apply(read).withIntent(by, position));
+    }
+  }
+
+  /** Removes a joined branch if it has finished and has no proposals in flight. */
+  public void forget(Branch branch) {
+    if (forked != null && branch.isFinished() && branch.journal().resolved()) {
+      forked.remove(branch.path());
+      grows(-Residency.BRANCH_BYTES);
+    }
+  }
+
+  /** The order of this incarnation's outcomes. Created on first use, since a passive incarnation needs none. */
+  OutcomeOrder order() {
+    OutcomeOrder present = order;
+    if (present == null) {
+      present = new OutcomeOrder();
+      order = present;
+    }
+    return present;
+  }
+
+  /** Marks this incarnation as active, if it is not yet, and returns its author. */
+  Author startActing() {
+    Author name = author;
+    if (name == null) {
+      name = new Author(host.activeEpoch(), number);
+      author = name;
+    }
+    return name;
+  }
+
+  /** Whether any branch has become active. */
+  boolean hasActed() {
+    return author != null;
+  }
+
+  boolean isBy(Author other) {
+    return other.equals(author);
+  }
+
+  /** The branch at {@code path}, or null if it has not been created or has been removed. */
+  public @Nullable Branch branch(BranchPath path) {
+    return forked != null ? forked.get(path) : path.equals(BranchPath.MAIN) ? main : null;
+  }
+
+  /** The branches, starting with the main one. Some may have finished. */
+  public Collection<Branch> branches() {
+    return forked != null ? forked.values() : main == null ? List.of() : List.of(main);
+  }
+
+  /** Registers a branch to be woken when the child ends. */
+  void waitsFor(String child, Branch branch) {
+    if (waitingForChild.isEmpty()) {
+      waitingForChild = new HashMap<>();
+    }
+    waitingForChild.computeIfAbsent(child, any -> new LinkedHashSet<>()).add(branch);
+  }
+
+  /** Wakes the branches that wait for a child that has ended. */
+  void childOver(String child) {
+    Set<Branch> waiting = waitingForChild.isEmpty() ? null : waitingForChild.remove(child);
+    if (waiting != null) {
+      waiting.forEach(Branch::wakeUp);
+    }
+  }
+
+  /** Called when the run or some of its branches are cancelled. Interrupts their effects and wakes all threads. */
+  public void cancelRequested() {
+    host.somethingChanged();
+    branches().forEach(branch -> branch.effects().cancel());
+    wakeUp();
+  }
+
+  /** Called when this incarnation's outcomes have been applied. {@code branch} is null if it has been removed. */
+  void confirmed(@Nullable Branch branch, long first, long last) {
+    if (branch != null) {
+      branch.confirmed(first, last);
+      order().released().forEach(Branch::wakeUp);
+    }
+  }
+
+  /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
+  void applied(BranchPath path, long position) {
+    Branch branch = branch(path);
+    if (branch != null) {
+      branch.journal().applied(position);
+    }
+  }
+
+  /** Reloads the branch heads after the state was replaced by a snapshot. */
+  void restored() {
+    branches().forEach(branch -> branch.journal().replaced(host.head(branch.path())));
+    for (BranchPath path : List.copyOf(coming.keySet())) {
+      BranchHead head = host.head(path);
+      coming.put(path, _ -> head);
+    }
+    wakeUp();
+  }
+
+  /** Wakes all parked threads. */
+  void wakeUp() {
+    branches().forEach(Branch::wakeUp);
+  }
+
+  /** Called when the lease ends, or leadership is transferred, while an effect of this incarnation is running. */
+  void mandateLost() {
+    if (host.isCurrent(this)) {
+      host.discardAndRebuild("the lease ended while an effect ran");
+    }
+  }
+
+  /** Discards this incarnation. Its threads unwind at their next operation, and effects in flight are interrupted. */
+  void die(String why) {
+    if (death == null) {
+      death = why;
+      branches().forEach(Branch::die);
+    }
+  }
+
+  /** Discards this incarnation because the node is stopping. */
+  void stop(boolean abandon) {
+    if (abandon) {
+      branches().forEach(Branch::abandon);
+    }
+    die("the node was stopped");
+  }
+
+  /**
+   * Registers a starting effect and returns its fencing token: that of the effects in flight, or {@code newest} if
+   * there are none. Concurrent effects reach their target in any order, so with different tokens the target could
+   * reject the older one although the owner has not changed.
+   */
+  long effectBegins(long newest) {
+    if (runningEffects++ == 0) {
+      token = newest;
+    }
+    return token;
+  }
+
+  /** Unregisters a started effect once its branch no longer waits for it. */
+  void effectEnds() {
+    runningEffects--;
+  }
+
+  /** The number of open sagas in all branches. */
+  int openSagas() {
+    return openSagas;
+  }
+
+  /** Whether every outcome is confirmed and no proposal is in flight. */
+  public boolean allConfirmed() {
+    return (order == null || order.allConfirmed()) && resolved();
+  }
+
+  /** Whether every proposal has been applied or refused. */
+  boolean resolved() {
+    return branches().stream().allMatch(branch -> branch.journal().resolved());
+  }
+
+  /** Whether an at-most-once effect is running, or its outcome is still in flight. */
+  boolean owesOutcome() {
+    return branches().stream().anyMatch(branch -> branch.effects().owesOutcome());
+  }
+
+  /** Whether an effect would be lost or repeated if another process resumed the run from the current journals. */
+  boolean hasEffectUnderWay() {
+    return branches().stream().anyMatch(branch -> branch.effects().isUnderWay());
+  }
+
+  /**
+   * Whether no thread has entries left to read. Threads usually catch up in path order, so the last is checked first.
+   */
+  boolean isThrough() {
+    return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isThrough);
+  }
+
+  /** Whether every unfinished branch is waiting for an external event. */
+  boolean isIdle() {
+    return branches().stream().allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
+  }
+}

@@ -1,0 +1,70 @@
+package io.raftoral.workflow.engine.replica;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * Orders the unconfirmed outcomes of all branches of one incarnation, for the rule <b>Output commit</b>. It tracks
+ * each branch's oldest unconfirmed outcome, and the branches that wait for all earlier outcomes to be confirmed.
+ * Guarded by the run's lock.
+ */
+final class OutcomeOrder {
+  /** Indicates the absence of a sequence number. */
+  static final long NONE = 0;
+
+  private long last = NONE;
+
+  /** The branches with unconfirmed outcomes, by the sequence number of their oldest one. */
+  private final TreeMap<Long, Branch> unconfirmed = new TreeMap<>();
+
+  /** The waiting branches, by the sequence number at which they started to wait. */
+  private final TreeMap<Long, Branch> waiting = new TreeMap<>();
+
+  /** Allocates the next sequence number. */
+  long next() {
+    return ++last;
+  }
+
+  /** Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be {@link #NONE}. */
+  void changed(Branch branch, long before, long now) {
+    if (before != NONE) {
+      unconfirmed.remove(before);
+    }
+    if (now != NONE) {
+      unconfirmed.put(now, branch);
+    }
+  }
+
+  /** Whether every outcome with a lower sequence number is confirmed. */
+  private boolean committedBefore(long moment) {
+    return unconfirmed.isEmpty() || unconfirmed.firstKey() > moment;
+  }
+
+  boolean allConfirmed() {
+    return unconfirmed.isEmpty();
+  }
+
+  /**
+   * Returns whether every outcome with a lower sequence number is confirmed. If not, registers the branch as waiting.
+   */
+  boolean committedBefore(long moment, Branch branch) {
+    boolean committed = committedBefore(moment);
+    if (!committed) {
+      waiting.put(moment, branch);
+    }
+    return committed;
+  }
+
+  /** Removes and returns the waiting branches whose earlier outcomes are all confirmed. */
+  List<Branch> released() {
+    if (waiting.isEmpty()) {
+      return List.of();
+    }
+    List<Branch> released = new ArrayList<>();
+    while (!waiting.isEmpty() && committedBefore(waiting.firstKey())) {
+      released.add(waiting.pollFirstEntry().getValue());
+    }
+    return released;
+  }
+}

@@ -1,0 +1,112 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.Outcome.Reencrypted;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SealedResults;
+import java.util.Arrays;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Encrypts stored values with the current key before they are copied to another run. The applier has no keys, so the proposer does this.
+ *
+ * <p>A value that cannot be decrypted is returned unchanged: the new run may never need it. A failure to encrypt throws {@link
+ * PayloadException}, and the caller retries. If new values are not encrypted, nothing changes.
+ */
+public final class Reencryption {
+  /** The most bytes of values in the outcome that continues a run; a command may have 4 MiB. */
+  private static final int MAX_CONTINUATION_BYTES = 3 << 20;
+
+  /** An upper bound for the encoding of one signal, without its value. */
+  private static final int SIGNAL_OVERHEAD_BYTES = 32;
+
+  private final Envelopes envelopes;
+
+  /** Uses the current key of these envelopes. */
+  public Reencryption(Envelopes envelopes) {
+    this.envelopes = envelopes;
+  }
+
+  /** Returns the re-encrypted input of a run, or {@link Reencrypted#UNCHANGED}. */
+  public byte[] replacementOfInput(byte[] stored) {
+    byte[] current = value(stored, envelopes::resealInput);
+    return Arrays.equals(current, stored) ? Reencrypted.UNCHANGED : current;
+  }
+
+  /** Returns a signal whose value uses the current key. */
+  public InboxEntry signal(InboxEntry entry) {
+    return new InboxEntry(
+        entry.sequence(), entry.requestId(), entry.name(), value(entry.value(), envelopes::reseal), entry.update(), entry.strict());
+  }
+
+  /** Returns an outcome of a journal whose values use the current key. */
+  public Outcome outcome(Outcome stored) {
+    return envelopes.seal() ? orElse(() -> SealedOutcomes.seal(envelopes, decrypted(stored)), stored) : stored;
+  }
+
+  private Outcome decrypted(Outcome stored) {
+    return stored instanceof Outcome.Received received
+        ? new Outcome.Received(received.entry(), envelopes.open("why a signal was ignored", received.unreadable()))
+        : SealedOutcomes.open(envelopes, stored);
+  }
+
+  /** Returns the result of a child with the current key. */
+  Result result(Result stored) {
+    return envelopes.seal() ? SealedResults.seal(envelopes, orElse(() -> SealedResults.open(envelopes, "a result", stored), stored)) : stored;
+  }
+
+  /**
+   * Returns replacements for what a run hands to its continuation. Values that do not fit are left to the next continuation.
+   *
+   * @param nextInputBytes the size of the continuation's input before encryption
+   */
+  public Reencrypted forContinuation(StateReader reader, RunInfo run, int nextInputBytes) {
+    RunInfo stored = envelopes.seal() ? reader.info(run.slot(), run.run()) : null;
+    RunHead head = stored == null ? null : reader.headOrNull(run.slot(), run.run());
+    if (stored == null || head == null) {
+      return Reencrypted.NONE;
+    }
+    long[] freeBytes = {MAX_CONTINUATION_BYTES - nextInputBytes * 4L / 3};
+    byte[] startInput = replacementOfInput(stored.startInput());
+    if (startInput.length > freeBytes[0]) {
+      startInput = Reencrypted.UNCHANGED;
+    }
+    freeBytes[0] -= startInput.length;
+    TreeMap<Long, byte[]> signals = new TreeMap<>();
+    if (head.asks().pending() > 0) {
+      var _ =
+          reader.signal(stored, 1, head.asks().signals(), entry -> {
+            byte[] current = signal(entry).value();
+            if (!Arrays.equals(current, entry.value()) && current.length + SIGNAL_OVERHEAD_BYTES <= freeBytes[0]) {
+              freeBytes[0] -= current.length + SIGNAL_OVERHEAD_BYTES;
+              signals.put(entry.sequence(), current);
+            }
+            return false;
+          });
+    }
+    return Reencrypted.of(startInput, signals);
+  }
+
+  private static byte[] value(byte[] stored, UnaryOperator<byte[]> resealing) {
+    return orElse(() -> resealing.apply(stored), stored);
+  }
+
+  private static <T> T orElse(Supplier<T> work, T undecryptable) {
+    try {
+      return work.get();
+    } catch (PayloadException failure) {
+      if (Envelopes.isEncryptionFailure(failure)) {
+        throw failure;
+      }
+      return undecryptable;
+    }
+  }
+}

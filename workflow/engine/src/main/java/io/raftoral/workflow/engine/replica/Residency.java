@@ -1,0 +1,304 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.engine.lifecycle.LiveRun;
+import io.raftoral.workflow.engine.lifecycle.SleepingRuns;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one run within the node's {@link RunMemory}: estimates its size, evicts its threads, and has them rebuilt from the journal when
+ * the run can continue. Eviction is local and writes nothing to the log.
+ *
+ * <p>A shadow can be evicted whenever its threads are parked. An owned run can be evicted only when all its branches wait for a timer, a
+ * signal or a child and all its outcomes are committed, so no side effect is interrupted or repeated. The run is then <em>suspended</em>
+ * until its timer is due or something is applied to it. A run that waits for a queue permit would lose its queue position that way, so
+ * it is put to {@linkplain SleepingRuns sleep} early instead.
+ *
+ * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code has received: the input, the results
+ * of side effects and children, signals, and the present values of variables. The engine cannot see what the code has dropped.
+ *
+ * <p>Guarded by the run's lock, unless a method says otherwise.
+ */
+public final class Residency {
+  /** The thread of a branch with its stack and journal. */
+  static final long BRANCH_BYTES = 4 << 10;
+
+  /** How many times as large as its JSON a decoded value is assumed to be. */
+  static final int DECODED_FACTOR = 2;
+
+  /** A {@link RunHost} with all that it refers to, except strings and the input. */
+  static final long DESCRIPTOR_BYTES = 704;
+
+  /** An activity of a suspended run, or a header, without the characters of its strings. */
+  private static final long ENTRY_BYTES = 256;
+
+  /** How long a proposal to let the run sleep may take before it is repeated. */
+  private static final long SLEEP_RETRY_NANOS = 1_000_000_000;
+
+  private final RunHost host;
+  private final RunServices services;
+  private final SleepingRuns sleeping;
+
+  /** Null before the run begins here. A rehearsal never has one. */
+  private RunMemory.@Nullable Account account;
+
+  /** The estimated size of the present incarnation. */
+  private long sizeBytes;
+
+  private @Nullable Suspension suspension;
+
+  /** What the run was waiting for when it was suspended. Kept while it is queued, so that failing effects stay visible. */
+  private List<RunActivity> activities = List.of();
+
+  /** Since when the run has been queued, on the group's clock. */
+  private long queuedSinceMs;
+
+  private EngineRuntime.@Nullable Cancellable alarm;
+  private @Nullable Long sleepProposedNanos;
+
+  /**
+   * What an evicted run waits for.
+   *
+   * @param untilMs when its first timer is due, on the group's clock; {@link RunHead#NEVER} if it has none
+   * @param sinceNanos since when all its branches have waited
+   */
+  public record Suspension(long untilMs, long sinceNanos) {}
+
+  Residency(RunHost host, RunServices services, SleepingRuns sleeping) {
+    this.host = host;
+    this.services = services;
+    this.sleeping = sleeping;
+  }
+
+  // ---------------------------------------------------------------------------------------- accounting
+
+  /** Starts accounting for the run. */
+  void open(RunMemory memory) {
+    account = memory.open(this, host.info().type(), descriptorBytes(), initialBytes());
+  }
+
+  /** Ends it. The threads of a shadow that still replays a finished run are no longer counted. */
+  void close() {
+    endSuspension();
+    if (account != null) {
+      account.close();
+      account = null;
+    }
+  }
+
+  private long descriptorBytes() {
+    RunInfo info = host.info();
+    long bytes = DESCRIPTOR_BYTES + info.workflowId().length() + info.type().length() + info.retainedInputBytes();
+    for (Map.Entry<String, String> header : info.origin().headers().entrySet()) {
+      bytes += ENTRY_BYTES + header.getKey().length() + header.getValue().length();
+    }
+    for (RunActivity activity : activities) {
+      bytes += ENTRY_BYTES + activity.error().length();
+    }
+    return bytes;
+  }
+
+  private long initialBytes() {
+    return BRANCH_BYTES + (long) DECODED_FACTOR * host.info().inputBytes();
+  }
+
+  /** Reserves memory for a new incarnation. If that fails, {@link #load} is called when there is some. */
+  boolean reserve() {
+    endSuspension();
+    sizeBytes = initialBytes();
+    // A permit that was granted to a sleeping run is idle until the run claims it.
+    boolean reserved = account == null || account.reserve(host.isActive(), host.hasKeptTurns());
+    if (reserved || !host.isActive()) {
+      setActivities(List.of());
+    } else {
+      queuedSinceMs = services.clock().nowMs();
+    }
+    return reserved;
+  }
+
+  /** The run has no threads, and needs none at present. */
+  void release() {
+    endSuspension();
+    setActivities(List.of());
+    if (account != null) {
+      account.release();
+    }
+  }
+
+  /** This node has become the run's owner, or is that no longer. */
+  void ownerChanged() {
+    if (account != null) {
+      account.setOwned(host.isActive());
+    }
+  }
+
+  /** The present incarnation has grown or shrunk. A replay that turns out not to fit is abandoned, and queued with its real size. */
+  void resized(Incarnation incarnation, long growthBytes) {
+    sizeBytes += growthBytes;
+    RunMemory.Account open = account;
+    if (open != null && open.resize(sizeBytes, growthBytes < 0) && !incarnation.hasActed()) {
+      unload(false);
+      host.load();
+    }
+  }
+
+  /** Whether the run could continue here, and waits for memory. */
+  public boolean isQueued() {
+    return account != null && account.isQueued();
+  }
+
+  /** What the run waits for if it is suspended or queued, otherwise nothing. */
+  public List<RunActivity> activities() {
+    if (!isQueued()) {
+      return activities;
+    }
+    List<RunActivity> all = new ArrayList<>(activities);
+    all.add(new RunActivity("", "memory", "", 0, Instant.ofEpochMilli(queuedSinceMs), null, services.config().node(), null, "", null));
+    return all;
+  }
+
+  /** How the run waits if it is suspended, otherwise null. */
+  public @Nullable Suspension suspension() {
+    return suspension;
+  }
+
+  // ------------------------------------------------------------------------------------------ eviction
+
+  /** Evicts the run if that is safe now. Returns whether its memory is free, or about to be. Takes the run's lock. */
+  boolean tryEvict() {
+    try (ShortLock _ = host.hold()) {
+      Incarnation incarnation = host.incarnation();
+      if (incarnation == null) {
+        return false;
+      }
+      if (!host.isActive()) {
+        return tryEvictShadow(incarnation);
+      }
+      if (!isWaiting(incarnation)) {
+        return false;
+      }
+      return incarnation.branches().stream().anyMatch(branch -> branch.effects().awaited() != null) ? trySleep() : trySuspend(incarnation);
+    }
+  }
+
+  private static boolean isWaiting(Incarnation incarnation) {
+    return incarnation.isIdle() && incarnation.allConfirmed();
+  }
+
+  private boolean tryEvictShadow(Incarnation incarnation) {
+    // A thread that is stuck in workflow code would keep its memory, and each reload would add another one.
+    if (incarnation.branches().stream().anyMatch(branch -> !branch.isFinished() && branch.busy())) {
+      return false;
+    }
+    unload(false);
+    host.load();
+    return true;
+  }
+
+  private boolean trySleep() {
+    long nowNanos = services.runtime().nanoTime();
+    if (sleepProposedNanos != null && nowNanos - sleepProposedNanos < SLEEP_RETRY_NANOS) {
+      return true;
+    }
+    boolean proposed = sleeping.proposeEarly(host);
+    sleepProposedNanos = proposed ? nowNanos : null;
+    return proposed;
+  }
+
+  private boolean trySuspend(Incarnation incarnation) {
+    // When the run times out, only its threads know whether it has a saga to compensate.
+    long untilMs = host.isTimedOut() ? RunHead.NEVER : host.info().origin().deadlineMs();
+    long nowNanos = services.runtime().nanoTime();
+    long idleNanos = Long.MAX_VALUE;
+    for (Branch branch : incarnation.branches()) {
+      if (!branch.isFinished()) {
+        untilMs = Math.min(untilMs, branch.idleUntilMs());
+        idleNanos = Math.min(idleNanos, nowNanos - branch.movedNanos());
+      }
+    }
+    if (untilMs <= services.clock().nowMs()) {
+      return false;
+    }
+    suspend(new Suspension(untilMs, nowNanos - idleNanos));
+    return true;
+  }
+
+  private void suspend(Suspension waiting) {
+    List<RunActivity> waitsFor = new LiveRun(host, services, "").activities(SleepingRuns.MAX_KEPT);
+    unload(true);
+    suspension = waiting;
+    setActivities(waitsFor);
+    setAlarm(waiting);
+  }
+
+  private void unload(boolean suspends) {
+    host.dismiss("it was evicted from memory");
+    if (account != null) {
+      account.evicted(suspends);
+    }
+  }
+
+  private void setAlarm(Suspension waiting) {
+    if (waiting.untilMs != RunHead.NEVER) {
+      long delayMs = Math.clamp(waiting.untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs());
+      alarm = services.runtime().schedule(delayMs, this::checkTimer);
+    }
+  }
+
+  private void checkTimer() {
+    try (ShortLock _ = host.hold()) {
+      Suspension waiting = suspension;
+      if (waiting != null && services.clock().nowMs() < waiting.untilMs) {
+        cancelAlarm();
+        setAlarm(waiting);
+      } else {
+        resume();
+      }
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------- loading
+
+  /** Has the run loaded if it is suspended: what it waits for may have happened. */
+  void resume() {
+    if (suspension != null) {
+      host.load();
+    }
+  }
+
+  /** Memory was reserved for the run. Takes the run's lock. */
+  public void load() {
+    try (ShortLock _ = host.hold()) {
+      host.load();
+    }
+  }
+
+  private void endSuspension() {
+    sleepProposedNanos = null;
+    suspension = null;
+    cancelAlarm();
+  }
+
+  private void cancelAlarm() {
+    if (alarm != null) {
+      alarm.cancel();
+      alarm = null;
+    }
+  }
+
+  private void setActivities(List<RunActivity> changed) {
+    boolean unchanged = activities.isEmpty() && changed.isEmpty();
+    activities = changed;
+    if (account != null && !unchanged) {
+      account.resizeDescriptor(descriptorBytes());
+    }
+  }
+}

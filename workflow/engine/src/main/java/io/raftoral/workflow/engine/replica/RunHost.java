@@ -1,0 +1,767 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.Standby;
+import io.raftoral.workflow.engine.lifecycle.SleepingRuns;
+import io.raftoral.workflow.engine.lifecycle.Watchdog;
+import io.raftoral.workflow.engine.operation.RunCode;
+import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replica of one open run on this node. It holds the run's applied state, whether this node is active for the run,
+ * and the current incarnation.
+ *
+ * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read from the same applied
+ * state. Both are therefore kept under one lock, the run's lock, which the apply thread takes to publish applied
+ * entries and to change the role. The lock guards everything in this class, and the fields of the incarnation and its
+ * journals that are marked as guarded.
+ */
+public final class RunHost {
+  private final ShortLock lock = ShortLock.first();
+  private final RunServices services;
+  private final RunInfo info;
+  private final RunCode code;
+  private final SleepingRuns sleeping;
+  private final Watchdog watchdog;
+
+  private final Watchdog.Blockage blockage;
+  private final Residency residency;
+
+  /** Null if the run has no timeout. */
+  private final @Nullable RunDeadline deadline;
+
+  /** The main branch's head as of the last notification. Other branches' heads are read when their threads start. */
+  private BranchHead head;
+
+  /** The run's revision as of the last notification. */
+  private long revision;
+
+  /**
+   * The epoch under which this process owns the run, or {@link Ownership#PASSIVE}. May lag behind {@link Ownership}.
+   */
+  private long activeEpoch;
+
+  private @Nullable Incarnation current;
+
+  /** A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for them. */
+  private @Nullable Incarnation leaving;
+
+  /** The number of consecutive rebuilds in this epoch without a checkpoint in between. */
+  private int rebuilds;
+
+  /** The run's signal counts and cancellation status. */
+  private volatile RunHead.Asks asks;
+
+  /**
+   * Whether {@link #asks} counts all signals that the threads must see. At first it may not, because the batch that
+   * created the replica may contain more.
+   */
+  private volatile boolean knowsSignals;
+
+  /** A lower bound for the sequence numbers in the inbox. */
+  private volatile long firstSignal;
+
+  /** Counts the events, other than journal entries, that a thread may be waiting for. Written under the lock. */
+  private volatile long changes;
+
+  /** Whether effects of the run had retained queue positions when this replica was created. */
+  private volatile boolean keptTurns;
+
+  /** When this replica was created, on the monotonic clock. */
+  private final long beganNanos;
+
+  private boolean over;
+
+  /** The problem reported while no live node can run the type; otherwise null. */
+  private @Nullable RunProblem unowned;
+
+  /** Whether an operator has told this node not to shadow the run. */
+  private boolean skipped;
+
+  public RunHost(RunServices services, RunInfo info, RunHead head, RunCode code, long activeEpoch, SleepingRuns sleeping,
+      Watchdog watchdog) {
+    this.services = services;
+    this.info = info.withoutLargeInput();
+    deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, this.info);
+    blockage = watchdog.new Blockage(this.info);
+    residency = new Residency(this, services, sleeping);
+    beganNanos = services.runtime().nanoTime();
+    this.head = head.main();
+    revision = head.revision();
+    asks = head.asks();
+    keptTurns = !head.turns().isEmpty();
+    firstSignal = asks.pending() == 0 ? asks.signals() + 1 : 1;
+    this.code = code;
+    this.activeEpoch = activeEpoch;
+    this.sleeping = sleeping;
+    this.watchdog = watchdog;
+  }
+
+  /** Whether the effects at the end of the journal may already have queue positions, which they must claim. */
+  public boolean hasKeptTurns() {
+    return keptTurns;
+  }
+
+  /** The time since this replica was created, which is when the run started here or was woken. */
+  public long ageMs() {
+    return TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - beganNanos);
+  }
+
+  /** Acquires the run's lock. Closing the result releases it. */
+  public ShortLock hold() {
+    return lock.hold();
+  }
+
+  /** Called when a thread of the run starts to wait for an external event. */
+  void waits() {
+    sleeping.waits();
+  }
+
+  /** Called when a thread of the run starts or resumes. */
+  void runs() {
+    watchdog.runs();
+  }
+
+  public RunInfo info() {
+    return info;
+  }
+
+  /** The current incarnation, or null. */
+  public @Nullable Incarnation incarnation() {
+    try (ShortLock _ = lock.hold()) {
+      return current;
+    }
+  }
+
+  public RunCode code() {
+    return code;
+  }
+
+  /** Requires the lock. */
+  public Residency residency() {
+    return residency;
+  }
+
+  // -------------------------------------------------------------------------- called by the apply thread
+
+  /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
+  public void begin(RunMemory memory) {
+    try (ShortLock _ = lock.hold()) {
+      residency.open(memory);
+      String missing = code.missing();
+      lookForOwner();
+      if (missing != null && !code.mayBeMissing()) {
+        block(RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missing));
+      } else {
+        spawn();
+      }
+      if (current == null) {
+        code.dropInput();
+      }
+      watchDeadline();
+    }
+  }
+
+  private void watchDeadline() {
+    if (deadline != null) {
+      deadline.watch();
+    }
+  }
+
+  /**
+   * Replays the journal for a version probe, which observes the code's calls. The threads stay at the end of the
+   * journal: such a replica receives no notifications and never becomes active.
+   */
+  public void rehearse() {
+    try (ShortLock _ = lock.hold()) {
+      if (code.missing() == null && services.crashGuard().admitsRehearsal(info.run())) {
+        current = new Incarnation(this, services, services.incarnations().incrementAndGet());
+        current.start();
+      }
+    }
+  }
+
+  /**
+   * Whether all threads have reached the end of the journal: null while some are still replaying, false if replay
+   * failed.
+   */
+  public @Nullable Boolean isThroughJournal() {
+    try (ShortLock _ = lock.hold()) {
+      if (current == null) {
+        return false;
+      }
+      return current.branches().stream().allMatch(branch -> branch.isFinished() || !branch.busy()) ? true : null;
+    }
+  }
+
+  /** Reports the run as blocked while no live node can run its type, and clears the report once one can. */
+  private void lookForOwner() {
+    boolean nobody = Holder.NOBODY.equals(services.ownership().owners().holder(info.ownerSlot()));
+    if (nobody && !blockage.isBlocked() && !over) {
+      unowned =
+          RunProblem.of(
+              RunProblem.Kind.BLOCKED_ON_VERSION, services.capabilities().nobodyFor(new TypeVersion(info.type(), info.version())));
+      blockage.block(unowned);
+    } else if (!nobody && unowned != null) {
+      boolean still = unowned.equals(blockage.problem());
+      unowned = null;
+      if (still) {
+        blockage.clear();
+        if (current == null) {
+          spawn();
+        }
+      }
+    }
+  }
+
+  /** Makes this replica active under {@code epoch}, so that branches at the end of their journals can continue. */
+  private void activate(long epoch) {
+    activeEpoch = epoch;
+    residency.ownerChanged();
+    rebuilds = 0;
+    skipped = false;
+    watchDeadline();
+    if (current != null) {
+      current.wakeUp();
+    } else {
+      // The replica was a cold standby or was skipped, but the active node must execute the run.
+      spawn();
+    }
+  }
+
+  /**
+   * Activates or deactivates the replica to match the current ownership of its slot. Any thread.
+   *
+   * @param later whether the activation of an idle run may be deferred
+   * @return false if the activation was deferred, and the caller must call again
+   */
+  public boolean acts(boolean later) {
+    try (ShortLock _ = lock.hold()) {
+      // Read under the lock, so that the last caller sees the latest epoch.
+      long epoch = services.ownership().epoch(info.ownerSlot());
+      lookForOwner();
+      if (activeEpoch == epoch) {
+        return true;
+      }
+      if (activeEpoch != Ownership.PASSIVE) {
+        deactivate();
+      }
+      if (epoch != Ownership.PASSIVE) {
+        if (later && current != null && current.isIdle()) {
+          return false;
+        }
+        activate(epoch);
+      }
+      return true;
+    }
+  }
+
+  /**
+   * Makes this replica passive. Rule <b>Discard when deposed</b>: an incarnation that has been active is not trusted
+   * afterwards, whatever it computed. A new one starts immediately and replays the journal.
+   */
+  private void deactivate() {
+    activeEpoch = Ownership.PASSIVE;
+    residency.ownerChanged();
+    leaving = null;
+    if (current == null) {
+      spawn();
+    } else if (current.hasActed()) {
+      current.die("this node is no longer active");
+      spawn();
+    }
+  }
+
+  /** Called when outcomes have been applied to a branch. */
+  public void advanced(BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
+    EngineRuntime.@Nullable EngineThread waiting;
+    try (ShortLock _ = lock.hold()) {
+      if (path.equals(BranchPath.MAIN)) {
+        head = newHead;
+      }
+      Branch branch = branch(path);
+      if (branch != null) {
+        branch.journal().head(newHead);
+      } else if (current != null) {
+        current.advancedUnseen(path, newHead);
+      }
+      long first = entries.getFirst().position();
+      if (current != null && current.isBy(by) || leaving != null && leaving.isBy(by)) {
+        // The run has made progress, so reset the rebuild backoff.
+        rebuilds = 0;
+      }
+      if (current != null && current.isBy(by)) {
+        current.confirmed(branch, first, entries.getLast().position());
+        if (branch != null && branch.waitsForPlace()) {
+          // The run may be put to sleep from now on.
+          waits();
+          return;
+        }
+      } else {
+        if (branch != null && branch.journal().hasActed()) {
+          discardAndRebuild("the journal holds what another thread has computed");
+          branch = null;
+        }
+        leavingApplied(by, path, first);
+        if (branch != null) {
+          branch.journal().publish(entries);
+        }
+      }
+      waiting = branch == null || activeEpoch == Ownership.PASSIVE && branch.lags() ? null : branch.takeParked();
+    }
+    wake(waiting);
+  }
+
+  /** Called when an intent has been applied. */
+  public void intentHeld(BranchPath path, Author by, long position) {
+    EngineRuntime.@Nullable EngineThread waiting;
+    try (ShortLock _ = lock.hold()) {
+      if (path.equals(BranchPath.MAIN)) {
+        head = head.withIntent(by, position);
+      }
+      Branch branch = branch(path);
+      if (branch != null) {
+        branch.journal().head(branch.journal().head().withIntent(by, position));
+      } else if (current != null) {
+        current.intentHeldUnseen(path, by, position);
+      }
+      if (current == null || !current.isBy(by)) {
+        leavingApplied(by, path, position);
+      } else if (branch != null) {
+        branch.intentHeld(position);
+      }
+      waiting = branch == null ? null : branch.takeParked();
+    }
+    wake(waiting);
+  }
+
+  private @Nullable Branch branch(BranchPath path) {
+    return current == null ? null : current.branch(path);
+  }
+
+  /** Called outside the lock, because the woken thread acquires it immediately. */
+  private static void wake(EngineRuntime.@Nullable EngineThread waiting) {
+    if (waiting != null) {
+      waiting.wake();
+    }
+  }
+
+  /** Called when a signal, a cancellation or another event that a thread may be waiting for has been applied. */
+  public void changed(RunHead.Asks changed) {
+    try (ShortLock _ = lock.hold()) {
+      boolean cancelled = asks.cancelReason() == null && changed.cancelReason() != null;
+      // Keep this order: a thread that sees the new change count without the lock must also see the change.
+      asked(changed);
+      somethingChanged();
+      residency.resume();
+      if (current != null) {
+        if (cancelled) {
+          current.cancelRequested();
+        } else {
+          current.wakeUp();
+        }
+      }
+    }
+  }
+
+  private void asked(RunHead.Asks changed) {
+    asks = changed;
+  }
+
+  /** Called when an effect in flight has reported progress. */
+  public void reported(BranchPath path, long atMs) {
+    try (ShortLock _ = lock.hold()) {
+      Branch branch = branch(path);
+      if (branch != null) {
+        branch.reported(atMs);
+      }
+    }
+  }
+
+  /**
+   * Called when a child has ended. Wakes only its waiters, since thousands of branches may each await their own child.
+   */
+  public void childOver(String child) {
+    try (ShortLock _ = lock.hold()) {
+      somethingChanged();
+      residency.resume();
+      if (current != null) {
+        current.childOver(child);
+      }
+    }
+  }
+
+  /** Called when the applier has rejected a proposal. */
+  public void rejected(BranchPath path, Author by, long position, String reason) {
+    try (ShortLock _ = lock.hold()) {
+      if (current != null && current.isBy(by)) {
+        current.applied(path, position);
+        discardAndRebuild("a proposal was rejected (" + reason + ")");
+      } else {
+        leavingApplied(by, path, position);
+      }
+    }
+  }
+
+  /**
+   * Called when the run has finished. A lagging shadow may continue its replay, to verify that it reaches the same
+   * end. An active replica is discarded, because its threads would execute past the end.
+   */
+  public void ended() {
+    try (ShortLock _ = lock.hold()) {
+      end();
+      if (current != null && (isActive() || current.hasActed())) {
+        dismiss("the run is over");
+      }
+      dismissIfThrough();
+      if (current != null) {
+        // The watchdog no longer sees this run, so a shadow that loops would otherwise go unreported.
+        current.branches().forEach(Branch::expectEnd);
+      }
+    }
+  }
+
+  /**
+   * Discards the shadow of a finished run once it has replayed the journal. If the run was ended externally, its
+   * threads would otherwise wait at the end of the journal forever. Requires the lock.
+   */
+  void dismissIfThrough() {
+    if (over && current != null && current.isThrough()) {
+      dismiss("the run is over");
+    }
+  }
+
+  private void end() {
+    over = true;
+    leaving = null;
+    blockage.end();
+    residency.close();
+    if (deadline != null) {
+      deadline.cancel();
+    }
+  }
+
+  /** Discards the current incarnation without a successor, and releases its memory. Requires the lock. */
+  void dismiss(String why) {
+    if (current != null) {
+      current.die(why);
+      current = null;
+    }
+    residency.release();
+  }
+
+  /**
+   * Called when the run has been put to sleep. Closes the replica if possible.
+   *
+   * @return whether the replica can be dropped. It cannot while it has a problem to report, or if its threads have
+   *     continued in the meantime; their proposals will then wake the run or be refused
+   */
+  public boolean rested() {
+    try (ShortLock _ = lock.hold()) {
+      if (blockage.isBlocked() || leaving != null || current != null && current.hasActed() && !current.allConfirmed()) {
+        return false;
+      }
+      end();
+      dismiss("the run sleeps");
+      return true;
+    }
+  }
+
+  /** Sets the run's revision after a change has been applied. */
+  public void revision(long changed) {
+    try (ShortLock _ = lock.hold()) {
+      revision = changed;
+      knowsSignals = true;
+    }
+  }
+
+  /** Requires the lock. */
+  public long revision() {
+    return revision;
+  }
+
+  /** Called when the state has been replaced by a snapshot, in which the run's head is {@code newHead}. */
+  public void restored(RunHead newHead) {
+    try (ShortLock _ = lock.hold()) {
+      head = newHead.main();
+      revision = newHead.revision();
+      keptTurns = !newHead.turns().isEmpty();
+      asked(newHead.asks());
+      somethingChanged();
+      if (current != null && current.hasActed()) {
+        discardAndRebuild("the state was replaced by a snapshot");
+      } else if (current != null) {
+        current.restored();
+      }
+      residency.resume();
+    }
+  }
+
+  /** Closes the replica of a finished or deleted run without replaying the rest of its journal. */
+  public void removed() {
+    try (ShortLock _ = lock.hold()) {
+      end();
+      dismiss("the run is over");
+    }
+  }
+
+  /**
+   * Closes the replica because the node is stopping.
+   *
+   * @param abandon whether to leave parked threads as they are, as if the process had died: their code does not unwind
+   */
+  public void stop(boolean abandon) {
+    try (ShortLock _ = lock.hold()) {
+      over = true;
+      leaving = null;
+      residency.close();
+      if (current != null) {
+        current.stop(abandon);
+        current = null;
+      }
+    }
+  }
+
+  // -------------------------------------------------------------- called by the incarnation, under the lock
+
+  /** Counts an event that a thread may be waiting for. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
+  void somethingChanged() {
+    changes++;
+  }
+
+  /** The applied head of a branch whose thread is about to start. */
+  BranchHead head(BranchPath path) {
+    return path.equals(BranchPath.MAIN) ? head : services.reader().branch(info, path);
+  }
+
+  public long activeEpoch() {
+    return activeEpoch;
+  }
+
+  public boolean isActive() {
+    return activeEpoch != Ownership.PASSIVE;
+  }
+
+  /** Whether a saga may be opened. */
+  boolean allowsSaga() {
+    return deadline == null || deadline.allowsSaga();
+  }
+
+  /** Discards the current incarnation and builds another one, under the same epoch if this node stays active. */
+  void discardAndRebuild(String reason) {
+    Incarnation dead = current;
+    if (dead == null) {
+      return;
+    }
+    dead.die(reason);
+    current = null;
+    if (over) {
+      return;
+    }
+    if (activeEpoch == Ownership.PASSIVE) {
+      spawn();
+    } else {
+      leaving = dead;
+      rebuildIfResolved();
+    }
+  }
+
+  /**
+   * Rule <b>Rebuild barrier</b>: within one epoch, a run is rebuilt only after every proposal of its discarded
+   * incarnation has been refused or applied. Otherwise the new threads would read journals to which the old outcomes
+   * are still being appended.
+   */
+  private void rebuildIfResolved() {
+    Incarnation dead = leaving;
+    if (dead != null && dead.resolved()) {
+      services.runtime().schedule(services.backoffMs(rebuilds++), () -> rebuild(dead));
+    }
+  }
+
+  private void rebuild(Incarnation dead) {
+    try (ShortLock _ = lock.hold()) {
+      if (leaving == dead) {
+        leaving = null;
+        spawn();
+      }
+    }
+  }
+
+  /**
+   * Called when a proposal of another incarnation than the current one has been applied, whether accepted or rejected.
+   */
+  private void leavingApplied(Author by, BranchPath path, long position) {
+    if (leaving != null && leaving.isBy(by)) {
+      leaving.applied(path, position);
+      rebuildIfResolved();
+    }
+  }
+
+  /** Called when a proposal of a discarded incarnation has been refused. */
+  void refused(Incarnation dead) {
+    if (leaving == dead) {
+      rebuildIfResolved();
+    }
+  }
+
+  /** Discards the incarnation and reports this replica as blocked. Other runs and other nodes are not affected. */
+  public void block(RunProblem what) {
+    dismiss("this replica is blocked");
+    blockage.block(what);
+  }
+
+  /** Whether the replica is blocked and its run is still open. */
+  boolean isWaitingForKey() {
+    try (ShortLock _ = lock.hold()) {
+      return !over && blockage.isBlocked();
+    }
+  }
+
+  /** Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node has stopped. */
+  public boolean isOver() {
+    return over;
+  }
+
+  boolean isCurrent(Incarnation incarnation) {
+    return current == incarnation;
+  }
+
+  /** Builds an incarnation if the run has none, immediately or when memory is available. Requires the lock. */
+  void load() {
+    if (current == null && leaving == null) {
+      spawn();
+    }
+  }
+
+  /** Builds the shadow that was withheld during recovery. */
+  public void loadShadow() {
+    try (ShortLock _ = lock.hold()) {
+      if (!isActive()) {
+        load();
+      }
+    }
+  }
+
+  private void spawn() {
+    blockage.stuck(null);
+    boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missing() != null || code.standby() == Standby.COLD);
+    current = null;
+    if (over || blockage.isBlocked() || cold || !services.crashGuard().admits(this)) {
+      residency.release();
+    } else if (residency.reserve()) {
+      current = new Incarnation(this, services, services.incarnations().incrementAndGet());
+      current.start();
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------- any thread
+
+  /** A counter of the events, other than journal entries, that a thread may be waiting for. */
+  public long changes() {
+    return changes;
+  }
+
+  /**
+   * Returns the first signal in the inbox that matches {@code wanted}, or null. Code with handlers calls this at every
+   * side effect and wait, so it reads only the sequence numbers that were sent and are not known to be consumed. That
+   * range is usually empty.
+   */
+  public @Nullable InboxEntry signal(Predicate<InboxEntry> wanted) {
+    if (!knowsSignals) {
+      return storedSignal(wanted);
+    }
+    long last = asks.signals();
+    long[] first = {last + 1};
+    InboxEntry found =
+        services
+            .reader()
+            .signal(
+                info,
+                firstSignal,
+                last,
+                entry -> {
+                  first[0] = Math.min(first[0], entry.sequence());
+                  return wanted.test(entry);
+                });
+    firstSignal = first[0];
+    return found;
+  }
+
+  /** Like {@link #signal}, but also finds stored signals that this replica has not been notified of yet. */
+  public @Nullable InboxEntry storedSignal(Predicate<InboxEntry> wanted) {
+    return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
+  }
+
+  /** Why the run was cancelled, or null. */
+  @Nullable String cancelReason() {
+    return asks.cancelReason();
+  }
+
+  /** Whether the run has timed out and continues only to compensate its sagas. */
+  boolean isTimedOut() {
+    return asks.timedOut();
+  }
+
+  /** The problem, if any, that blocks this replica. Requires the lock. */
+  public Watchdog.Blockage blockage() {
+    return blockage;
+  }
+
+  /**
+   * Retries or skips a blocked replica, usually at an operator's request.
+   *
+   * @param again true to rebuild it from the journal; false to stop shadowing the run until this node becomes its
+   *     owner
+   * @return false if the replica is not blocked, is closed, or lacks its code
+   */
+  public boolean decide(boolean again) {
+    try (ShortLock _ = lock.hold()) {
+      if (!blockage.isBlocked() || over || code.missing() != null) {
+        return false;
+      }
+      blockage.clear();
+      skipped = !again;
+      spawn();
+      return true;
+    }
+  }
+
+  /** Whether an effect would be lost or repeated if another process took over the run now. */
+  public boolean hasEffectUnderWay() {
+    try (ShortLock _ = lock.hold()) {
+      return current != null && current.hasEffectUnderWay();
+    }
+  }
+
+  /** Wakes the run's threads once effects that were held back may start again. */
+  public void released() {
+    try (ShortLock _ = lock.hold()) {
+      if (current != null) {
+        current.wakeUp();
+      }
+    }
+  }
+
+  /** Whether an at-most-once effect is running here, or its outcome is still in flight. */
+  public boolean owesOutcome() {
+    try (ShortLock _ = lock.hold()) {
+      return current != null && current.owesOutcome();
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.raft.driver.Group.ProposalListener;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.base.DiscreetException;
+import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.engine.cluster.Proposer;
+import io.raftoral.workflow.engine.lifecycle.Rehearsals;
+import io.raftoral.workflow.engine.limiter.Lingering;
+import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.quarantine.CrashGuard;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SealedResults;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The services that the replicas of all runs on a node share.
+ *
+ * @param incarnations numbers the incarnations on this node. Numbers must be unique within an epoch, even for a run
+ *     whose replica is dropped and created again
+ * @param clusterId distinguishes this cluster from others with the same name; empty until it is assigned
+ * @param changes is notified of the change IDs that workflow code reaches
+ * @param crashGuard decides whether a run's code may execute
+ */
+public record RunServices(
+    EngineConfig config,
+    EngineRuntime runtime,
+    Proposer proposer,
+    Ownership ownership,
+    EffectGuard lease,
+    Places places,
+    Laggards laggards,
+    Lingering lingering,
+    LatencyRecorder.All latencies,
+    StateReader reader,
+    NodeListener listener,
+    GroupClock clock,
+    ClusterCapabilities capabilities,
+    AtomicLong incarnations,
+    AtomicReference<String> clusterId,
+    Rehearsals.ChangeListener changes,
+    CrashGuard crashGuard) {
+  private static final long FIRST_BACKOFF_MS = 10;
+  private static final long MAX_BACKOFF_MS = 1_000;
+  private static final int MAX_DOUBLINGS = 7;
+  private static final String REDACTED = "a secret value";
+
+  /** Returns a copy for a version probe, which notifies the given listener and no other. */
+  public RunServices with(Rehearsals.ChangeListener only) {
+    return new RunServices(
+        config, runtime, proposer, ownership, lease, places, laggards, lingering, latencies, reader, NodeListener.NONE, clock, capabilities, incarnations, clusterId, only,
+        crashGuard);
+  }
+
+  /** Seals an outcome for the journal, if the cluster's format allows it: older releases cannot read sealed values. */
+  Outcome sealed(Outcome outcome) {
+    Envelopes envelopes = config.envelopes();
+    return envelopes.areSecret() && capabilities.format() >= Format.THIRD ? SealedOutcomes.seal(envelopes, outcome) : outcome;
+  }
+
+  /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
+  public byte[] sealed(byte[] json) {
+    return capabilities.format() >= Format.THIRD ? config.envelopes().seal(json) : json;
+  }
+
+  /**
+   * Encrypts or redacts a diagnostic string if payloads are encrypted, so that it can be shown to users without the
+   * key. Users with the key can decrypt an encrypted one.
+   */
+  public String secret(String text) {
+    Envelopes envelopes = config.envelopes();
+    try {
+      return !envelopes.areSecret() ? text : envelopes.seal() ? envelopes.seal(text) : REDACTED;
+    } catch (PayloadException withoutKey) {
+      // The string is only a diagnostic. An exception would reach the workflow's code and fail the run.
+      return REDACTED;
+    }
+  }
+
+  /** Logs a failure that occurred on this node; see {@link WorkflowLog#failed}. */
+  public void failed(String what, Result.Failure failure) {
+    WorkflowLog.failed(what, discreet(failure));
+  }
+
+  /** Redacts a failure for logging if payloads are encrypted. */
+  public Result.Failure discreet(Result.Failure failure) {
+    return config.envelopes().areSecret() ? SealedResults.discreet(failure) : failure;
+  }
+
+  /** Logs the rejection of a client's request; see {@link WorkflowLog#refused}. */
+  public void refused(String what, Result.Failure failure) {
+    WorkflowLog.refused(what, discreet(failure));
+  }
+
+  /** Redacts an application exception for logging if payloads are encrypted. */
+  public Throwable discreet(Throwable thrown) {
+    return config.envelopes().areSecret() ? DiscreetException.of(thrown) : thrown;
+  }
+
+  /** Proposes a command for a workflow that this process owns, and ignores the result. */
+  public void propose(Command command) {
+    proposer.proposeAsOwner(CommandCodec.encode(command), ProposalListener.IGNORE);
+  }
+
+  /** The exponential backoff after {@code times} consecutive failures. */
+  long backoffMs(int times) {
+    return Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS << Math.min(times, MAX_DOUBLINGS));
+  }
+
+  /**
+   * Returns the key that identifies a side effect, or one of its attempts, to external systems:
+   * {@code CLUSTER-ID/WORKFLOW/RUN/POSITION}. It includes the cluster ID because a new cluster with the same name
+   * reuses workflow IDs and run numbers, and its effects must not be mistaken for the old cluster's. Runs of the first
+   * format omit the ID, since a member on release 0.1.0 may have to run the effect again.
+   */
+  public String operationKey(RunInfo run, BranchPath branch, long position) {
+    String id = clusterId.get();
+    String cluster = run.format() == Format.FIRST || id.isEmpty() ? config.cluster() : config.cluster() + "-" + id;
+    return cluster + "/" + run.workflowId() + "/" + run.run() + "/" + branch.label() + position;
+  }
+}

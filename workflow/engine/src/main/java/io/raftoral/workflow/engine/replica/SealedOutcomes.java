@@ -1,0 +1,110 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
+import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SealedResults;
+import java.util.function.UnaryOperator;
+
+/**
+ * Converts outcomes between their stored form, with values in {@link Envelopes}, and the plaintext form that a run's
+ * threads compare with their own outcomes.
+ */
+final class SealedOutcomes {
+  private SealedOutcomes() {}
+
+  /**
+   * Returns the stored form. Signals and child results are re-encrypted, since the state may hold them under an old
+   * key.
+   */
+  static Outcome seal(Envelopes envelopes, Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.Received received ->
+          new Outcome.Received(new Reencryption(envelopes).signal(received.entry()), envelopes.seal(received.unreadable()));
+      case Outcome.ChildEnded child -> new Outcome.ChildEnded(child.workflowId(), new Reencryption(envelopes).result(child.result()), child.status());
+      default -> changed(outcome, result -> SealedResults.seal(envelopes, result), envelopes::sealInput, envelopes::seal);
+    };
+  }
+
+  /**
+   * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay sealed; they are opened
+   * where they are read.
+   *
+   * @throws PayloadException if this node cannot decrypt a value
+   */
+  static Outcome open(Envelopes envelopes, Outcome outcome) {
+    if (isPlainStep(outcome)) {
+      return outcome;
+    }
+    UnaryOperator<byte[]> value = stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
+    return changed(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
+  }
+
+  /** The fast path for most outcomes on every shadow: an assignment or effect with nothing to decrypt. */
+  private static boolean isPlainStep(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.Assigned a -> isPlain(a.result());
+      case Outcome.EffectDone e -> isPlain(e.result()) && e.arguments().length + e.input().length == 0;
+      default -> false;
+    };
+  }
+
+  private static boolean isPlain(Result result) {
+    return result instanceof Result.Value value && !Envelopes.isSealed(value.json());
+  }
+
+  @SuppressWarnings("ReferenceEquality") // what did not change is not copied
+  private static Outcome changed(
+      Outcome outcome, UnaryOperator<Result> results, UnaryOperator<byte[]> inputs, UnaryOperator<byte[]> plain) {
+    return switch (outcome) {
+      case Outcome.Assigned a -> {
+        Result result = results.apply(a.result());
+        yield result == a.result() ? a : new Outcome.Assigned(a.variable(), result);
+      }
+      case Outcome.EffectDone e -> {
+        Result result = results.apply(e.result());
+        byte[] arguments = e.arguments().length == 0 ? ArgumentPrints.UNKNOWN : plain.apply(e.arguments());
+        byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : plain.apply(e.input());
+        yield result == e.result() && arguments == e.arguments() && input == e.input()
+            ? e
+            : new Outcome.EffectDone(e.name(), e.attempt(), result, arguments, input, e.counts());
+      }
+      case Outcome.Computed c -> {
+        Result result = results.apply(c.result());
+        yield result == c.result() ? c : new Outcome.Computed(c.name(), result);
+      }
+      case Outcome.Ended e -> {
+        Result result = results.apply(e.result());
+        yield result == e.result()
+            ? e
+            : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.handsOnChildren(), e.counts(), e.reencrypted());
+      }
+      case Outcome.Answered a -> {
+        Result result = results.apply(a.result());
+        yield result == a.result() ? a : new Outcome.Answered(a.requestId(), result);
+      }
+      // The journal does not store the return value of a branch.
+      case Outcome.BranchEnded b -> {
+        Result result = b.result() instanceof Result.Value ? b.result() : results.apply(b.result());
+        yield result == b.result() ? b : new Outcome.BranchEnded(result);
+      }
+      case Outcome.ChildEnded c -> {
+        Result result = results.apply(c.result());
+        yield result == c.result() ? c : new Outcome.ChildEnded(c.workflowId(), result, c.status());
+      }
+      case Outcome.ChildStarted c -> {
+        ChildStart s = c.start();
+        byte[] input = inputs.apply(s.input());
+        yield input == s.input()
+            ? c
+            : new Outcome.ChildStarted(
+                new ChildStart(s.workflowId(), s.type(), s.version(), input, s.timeoutMs(), s.onParentClose(), s.queue()));
+      }
+      case Outcome.Received _, Outcome.NothingReceived _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _, Outcome.UuidDrawn _,
+          Outcome.LimitReached _, Outcome.Cancelled _, Outcome.Forked _, Outcome.Joined _, Outcome.VersionMarked _ -> outcome;
+    };
+  }
+}

@@ -1,0 +1,19 @@
+/**
+ * A run's replica on this node: its threads, their journals, and the rules by which a thread may act. A {@code
+ * RunHost} has one {@code Incarnation} at a time, which has a {@code Branch} for each sequential part of the run.
+ *
+ * <p>An assignment passes through these classes:
+ *
+ * <pre>
+ *   Variable        encodes the value
+ *   Branch          the thread: asks its journal for the outcome, and produces one if there is none
+ *   BranchJournal   replays the next recorded outcome or, on the owner, adds one and keeps it until it is applied
+ *   Proposer        proposes it to the group, whose Applier records it
+ *   Runs            finds the RunHost of the applied outcome
+ *   RunHost         confirms it to the thread that produced it, or publishes it to a shadow's thread
+ * </pre>
+ */
+@NullMarked
+package io.raftoral.workflow.engine.replica;
+
+import org.jspecify.annotations.NullMarked;

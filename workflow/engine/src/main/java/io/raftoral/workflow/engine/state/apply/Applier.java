@@ -1,0 +1,606 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.Roster;
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.FieldsOut;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.IdFilter;
+import io.raftoral.workflow.engine.state.store.OpenRun;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WireCodec;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated state machine: applies committed entries to the state and returns the resulting events. The same
+ * entries produce the same state on every node, independent of clocks, node configuration and thread scheduling.
+ *
+ * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and the replicated half
+ * of At most once, {@linkplain #intentFree one intent per position}. A command that violates a rule changes nothing
+ * and is reported as rejected.
+ *
+ * <p>Changes are written in batches, each of which includes the applied index. The class is confined to the apply
+ * thread, except that {@link OpenBatch} lets other threads write the pending batch.
+ */
+public final class Applier {
+  private final KeyLayout keys;
+  private final IdFilter ids = new IdFilter();
+  private final StateWriter writer;
+  private final Signals signals;
+  private final ScheduleState schedules;
+  private final Starts starts;
+  private final QueueState queues;
+  private Roster roster = Roster.NONE;
+  private boolean groupChanged;
+
+  /** The runs that the most recently applied entries changed. */
+  private List<OpenRun> revised = List.of();
+
+  /** Loads a group's state from {@code store}. */
+  public Applier(KeyLayout keys, StateStore store) {
+    this.keys = keys;
+    writer = new StateWriter(keys, store, ids);
+    signals = new Signals(writer);
+    queues = new QueueState(writer, signals);
+    schedules = new ScheduleState(writer, signals, queues);
+    starts = new Starts(writer, signals, queues);
+    load();
+  }
+
+  private void load() {
+    writer.load();
+    queues.load();
+    roster = writer.roster();
+  }
+
+  /** Replaces the group's state atomically and durably with a staged snapshot, and reloads it. */
+  public void restore(StateImage.Staging staging) {
+    ids.clear();
+    staging.install();
+    load();
+  }
+
+  /** Sets the initial membership of an empty state. It is written together with the first entry. */
+  public void founded(ConfState members) {
+    if (applied().index() != 0) {
+      throw new IllegalStateException("the state has applied " + applied() + " and cannot be bootstrapped");
+    }
+    writer.meta = writer.meta.applied(new SnapshotMetadata(0, 0, members));
+  }
+
+  /**
+   * Returns a reader of the applied state for any thread. {@code current} is the store or its
+   * {@linkplain OpenBatch#store up-to-date view}.
+   */
+  public StateReader reader(StateStore current) {
+    return new StateReader(keys, current, ids);
+  }
+
+  /** Returns the group-wide metadata. */
+  public Meta meta() {
+    return writer.meta;
+  }
+
+  /** Returns the number of runs waiting in queues. They also count as open and sleeping. */
+  public long waitingRuns() {
+    return queues.waitingRuns();
+  }
+
+  /** Returns the index, term and membership of the last applied entry. */
+  public SnapshotMetadata applied() {
+    return writer.meta.applied();
+  }
+
+  /** Whether the last batch changed the membership, the roster, a member's announced types or the format. */
+  public boolean hasChangedGroup() {
+    return groupChanged;
+  }
+
+  /** Returns the nodes' names and addresses. */
+  public Roster roster() {
+    return roster;
+  }
+
+  /** Returns the current owner table. */
+  public OwnerTable owners() {
+    return writer.owners;
+  }
+
+  /** Receives the new revisions of changed runs. */
+  @FunctionalInterface
+  public interface Revisions {
+    /** Reports a run's new revision. */
+    void revised(long run, long revision);
+  }
+
+  /** Reports the open runs that the most recently applied entries changed. */
+  public void revisions(Revisions told) {
+    for (OpenRun run : revised) {
+      if (!run.ended()) {
+        told.revised(run.info.run(), run.revision());
+      }
+    }
+  }
+
+  /**
+   * Applies entries and writes their changes to the store.
+   *
+   * @return the resulting events, in log order
+   * @throws UnknownCommandException if this release does not know a command's kind or version; the node must stop
+   */
+  public List<Applied> apply(List<Committed> entries) {
+    List<Applied> events = gather(entries);
+    write();
+    return events;
+  }
+
+  /** Applies entries to the pending batch without {@linkplain #write writing} it. */
+  List<Applied> gather(List<Committed> entries) {
+    List<Applied> events = new ArrayList<>();
+    writer.events = events;
+    groupChanged = false;
+    SnapshotMetadata applied = applied();
+    for (Committed entry : entries) {
+      if (entry.index() != applied.index() + 1) {
+        throw new IllegalStateException(
+            "cannot apply entry " + entry.index() + " out of order: the last applied index is " + applied.index());
+      }
+      writer.entryTerm = entry.term();
+      ConfState members = applied.confState();
+      switch (entry) {
+        case Committed.Commands commands -> {
+          commands.read((bytes, at, length) -> apply(CommandCodec.decode(bytes, at, length)));
+        }
+        case Committed.Configuration configuration -> {
+          members = configuration.confState();
+          groupChanged = true;
+        }
+      }
+      applied = new SnapshotMetadata(entry.index(), entry.term(), members);
+    }
+    writer.meta = writer.meta.applied(applied);
+    revised = writer.takeRevised();
+    return events;
+  }
+
+  /** Whether the pending batch is large enough to be written. */
+  boolean hasGatheredMuch() {
+    return writer.hasMuch();
+  }
+
+  void write() {
+    queues.write();
+    writer.write();
+  }
+
+  private void apply(Command command) {
+    writer.meta = writer.meta.clock(command.timeMs());
+    switch (command) {
+      case Command.Start start -> starts.start(start);
+      case Command.StartAgain again -> starts.startAgain(again);
+      case Command.Restart restart -> starts.restart(restart);
+      case Command.Checkpoint checkpoint -> checkpoint(checkpoint);
+      case Command.Intent intent -> intent(intent);
+      case Command.Progress progress -> progress(progress);
+      case Command.Diverged diverged -> diverged(diverged);
+      case Command.Rest rest -> rest(rest);
+      case Command.Wake wake -> {
+        OpenRun run = writer.open(wake.slot(), wake.run());
+        if (run != null && run.asleep()) {
+          writer.touch(run);
+        }
+      }
+      case Command.Forget forget -> {
+        List<Long> removed = writer.forget(forget);
+        if (!removed.isEmpty()) {
+          writer.events.add(new Applied.Removed(removed));
+        }
+        if (!forget.next().isEmpty()) {
+          writer.events.add(new Applied.Expiring(forget.next()));
+        }
+      }
+      case Command.Delete delete -> RunDeletion.apply(writer, delete);
+      case Command.Signal signal -> signals.signal(signal);
+      case Command.Cancel cancel -> signals.cancel(cancel);
+      case Command.Expire expire -> {
+        OpenRun run = writer.open(expire.slot(), expire.run());
+        if (run != null && (expire.epoch() == epoch(run) || expire.epoch() == 0 && !writer.owners.inForce())) {
+          signals.expire(expire);
+        }
+      }
+      case Command.AssignSlots assign -> assign(assign);
+      case Command.Enroll enroll -> enroll(enroll.roster());
+      case Command.Announce announce -> announce(announce);
+      case Command.Raise raise -> raise(raise);
+      case Command.CreateSchedule create -> schedules.create(create);
+      case Command.ChangeSchedule change -> schedules.change(change);
+      case Command.ScheduleDue due -> schedules.due(due);
+      case Command.RetimeSchedule retime -> schedules.retime(retime);
+      case Command.PutQueue put -> queues.put(put);
+      case Command.ChangeQueue change -> queues.change(change);
+      case Command.QueueDue due -> queues.due(due);
+      case Command.AskPlace ask -> queues.places().ask(ask);
+      case Command.ReturnPlace back -> queues.places().giveBack(back.holder(), back.numbers());
+      case Command.PassPlace pass -> queues.places().passed(pass);
+      case Command.KeepPlaces keep -> queues.places().keep(keep);
+      case Command.LosePlaces lose -> queues.places().lose(lose);
+    }
+    settle();
+  }
+
+  /**
+   * Updates queues and schedules for the runs that a command ended. This must finish before the next command, because
+   * the pending work is not stored.
+   */
+  private void settle() {
+    queues.commandEnds();
+    queues.settle();
+    // Purging a queue ends scheduled runs, and their schedules may then enqueue further runs.
+    for (List<RunInfo> ended = writer.takeEndedOfSchedules(); !ended.isEmpty(); ended = writer.takeEndedOfSchedules()) {
+      schedules.ended(ended);
+      queues.settle();
+    }
+  }
+
+  // ----------------------------------------------------------------------------------------- group commands
+
+  private void announce(Command.Announce a) {
+    groupChanged = true;
+    writer.batch.put(keys.node(a.node().node()), Stored.node(a.node()).build().toByteArray());
+    writer.events.add(new Applied.Announced(a.node()));
+    writer.events.add(new Applied.Requested(a.node().name(), a.requestId(), Applied.Reception.ACCEPTED));
+  }
+
+  private void raise(Command.Raise raise) {
+    int format = raise.format();
+    if (format > Format.NEWEST) {
+      throw new UnknownCommandException("format " + format + " of the group (the newest known is " + Format.NEWEST + ")");
+    }
+    if (format > writer.meta.format()) {
+      groupChanged = true;
+      writer.raise(format, raise.clusterId());
+      writer.events.add(new Applied.Raised(format));
+    }
+  }
+
+  private void assign(Command.AssignSlots a) {
+    OwnerTable changed = writer.owners.assigned(a.parts(), a.from(), writer.entryTerm).withTypes(a.types(), writer.entryTerm);
+    BitSet marked = a.marked();
+    if (marked != null) {
+      changed = changed.withMarked(marked);
+    }
+    if (!changed.equals(writer.owners)) {
+      writer.owners = changed;
+      writer.batch.put(keys.owners(), changed.encode().toByteArray());
+      writer.events.add(new Applied.Owned(changed));
+    }
+  }
+
+  private void enroll(Roster next) {
+    if (next.revision() == roster.revision() + 1) {
+      groupChanged = true;
+      roster = next;
+      writer.batch.put(keys.roster(), next.encode().toByteArray());
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------- run commands
+
+  private void checkpoint(Command.Checkpoint c) {
+    OpenRun run = writer.open(c.slot(), c.run());
+    List<Outcome> outcomes = new ArrayList<>(c.outcomes().size());
+    for (ByteString outcome : c.outcomes()) {
+      outcomes.add(Outcome.decode(outcome));
+    }
+    Applied.@Nullable Reason broken = admit(run, c.branch(), c.author(), c.base(), c.first());
+    if (broken == null && run != null) {
+      broken = inspect(run, c.branch(), outcomes);
+    }
+    if (broken != null || run == null) {
+      reject(c.run(), c.branch(), c.author(), c.first(), broken);
+      return;
+    }
+    boolean step = isStep(run, c.branch(), outcomes);
+    if (step) {
+      writer.step(run);
+    } else {
+      writer.touch(run);
+    }
+    List<JournalEntry> entries = new ArrayList<>(outcomes.size());
+    long position = c.first();
+    BranchHead head = run.branch(c.branch());
+    for (int i = 0; i < outcomes.size(); i++, position++) {
+      Outcome outcome = outcomes.get(i);
+      head = new BranchHead(position + 1, c.author(), null, writer.timer(run.info, c.branch(), head, position, outcome));
+      entries.add(new JournalEntry(position, c.author(), writer.clockMs(), outcome, c.outcomes().get(i).size()));
+    }
+    run.branch(c.branch(), head);
+    run.advanced(outcomes.size());
+    FieldsOut record = StepCodec.record(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
+    Stored.put(writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
+    writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
+    position = c.first();
+    for (Outcome outcome : outcomes) {
+      consequences(run, c, position++, outcome);
+    }
+  }
+
+  private void reject(long run, BranchPath branch, Author author, long position, Applied.@Nullable Reason broken) {
+    Applied.Reason reason = broken == null ? Applied.Reason.NOT_OPEN : broken;
+    writer.events.add(new Applied.Rejected(run, branch, author, position, reason));
+  }
+
+  /**
+   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link Stored#after} can derive all
+   * of its changes from the journal.
+   */
+  private static boolean isStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
+    if (!branch.equals(BranchPath.MAIN) || run.asleep()) {
+      return false;
+    }
+    for (Outcome outcome : outcomes) {
+      boolean step =
+          switch (outcome) {
+            case Outcome.Assigned _, Outcome.EffectDone _, Outcome.Computed _, Outcome.TimeRead _, Outcome.UuidDrawn _,
+                Outcome.TimerFired _, Outcome.VersionMarked _ -> true;
+            default -> false;
+          };
+      if (!step) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Applies the changes that an accepted outcome makes outside the journal. */
+  private void consequences(OpenRun run, Command.Checkpoint c, long position, Outcome outcome) {
+    switch (outcome) {
+      case Outcome.Assigned assigned -> run.assigned(assigned, c.branch(), position);
+      case Outcome.Received received -> signals.received(run, received.entry().sequence());
+      case Outcome.Answered answered -> signals.answered(run, answered);
+      case Outcome.Forked forked -> run.forked(forked, c.branch(), position, c.author());
+      case Outcome.ChildStarted child -> starts.child(run, child.start());
+      case Outcome.Ended ended -> {
+        writer.end(run, ended.status(), ended.result(), ended.release());
+        if (ended.status() == RunStatus.CONTINUED_AS_NEW && ended.result() instanceof Result.Value input) {
+          starts.continuation(run, ended, input.json());
+        }
+        if (!ended.handsOnChildren()) {
+          signals.closeChildren(run);
+        }
+      }
+      case Outcome.Cancelled _ -> {
+        if (c.branch().equals(BranchPath.MAIN)) {
+          run.asks(run.asks().heard());
+          writer.giveUpTurns(run);
+        }
+      }
+      case Outcome.EffectDone _, Outcome.Computed _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _,
+          Outcome.UuidDrawn _, Outcome.LimitReached _, Outcome.NothingReceived _, Outcome.Joined _, Outcome.BranchEnded _,
+          Outcome.ChildEnded _, Outcome.VersionMarked _ -> {}
+    }
+  }
+
+  private void intent(Command.Intent i) {
+    OpenRun run = writer.open(i.slot(), i.run());
+    Applied.@Nullable Reason broken = admit(run, i.branch(), i.author(), i.base(), i.position());
+    if (broken == null && run != null && !intentFree(run.branch(i.branch()))) {
+      broken = Applied.Reason.INTENT_HELD;
+    }
+    if (broken != null || run == null) {
+      reject(i.run(), i.branch(), i.author(), i.position(), broken);
+      return;
+    }
+    writer.touch(run);
+    run.branch(i.branch(), run.branch(i.branch()).withIntent(i.author(), i.position()));
+    writer.events.add(new Applied.IntentHeld(run.info, i.branch(), i.author(), i.position()));
+  }
+
+  /**
+   * Stores an effect's progress outside the journal, if it comes from the current epoch and the attempt has no outcome
+   * yet.
+   */
+  private void progress(Command.Progress p) {
+    OpenRun run = writer.open(p.slot(), p.run());
+    if (run != null
+        && p.term() == epoch(run)
+        && run.knows(p.branch())
+        && run.branch(p.branch()).next() == p.position()) {
+      writer.batch.put(keys.progress(p.slot(), p.run(), p.branch()), Stored.progress(p.first(), p.json()));
+      writer.events.add(new Applied.Reported(p.run(), p.branch(), writer.clockMs()));
+    }
+  }
+
+  private void diverged(Command.Diverged d) {
+    int slot = KeyLayout.slot(d.workflowId());
+    boolean known = writer.info(slot, d.run()) != null;
+    if (known) {
+      // Do not write directly to the batch: the run may be finished, and its deletion must see this key.
+      writer.put(
+          keys.divergence(slot, d.run(), d.divergence().node()), WireCodec.encode(d.divergence()).toByteArray());
+    }
+    writer.events.add(
+        new Applied.Requested(
+            d.workflowId(), d.requestId(), known ? Applied.Reception.ACCEPTED : Applied.Reception.NO_RUN));
+  }
+
+  /**
+   * Puts a waiting run to sleep, unless it has changed since it was seen waiting; its threads must then process that
+   * change. The command may be repeated, because the proposer may not know yet that the run is sleeping.
+   */
+  private void rest(Command.Rest r) {
+    OpenRun run = writer.open(r.slot(), r.run());
+    if (run != null
+        && !writer.waits(run)
+        && r.term() == epoch(run)
+        && r.revision() == run.revision()
+        && queues.places().sleeps(run, r.holder(), r.places())) {
+      writer.rest(run, r.wakeMs(), r.activities());
+      // A run with a pending permit request may be woken at any moment, so it keeps its own permit.
+      if (r.places().isEmpty()) {
+        queues.rests(run.info, r.wakeMs(), r.activities());
+      } else {
+        writer.events.add(new Applied.TurnsKept(r.run(), r.holder(), r.places()));
+      }
+    }
+  }
+
+  // ----------------------------------------------------------------------------------------- protocol rules
+
+  /**
+   * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term without an owner
+   * table.
+   */
+  private long epoch(OpenRun run) {
+    return writer.owners.inForce() ? writer.owners.epoch(run.info.ownerSlot()) : writer.entryTerm;
+  }
+
+  private Applied.@Nullable Reason admit(
+      @Nullable OpenRun run, BranchPath branch, Author author, long base, long position) {
+    if (run == null || writer.waits(run)) {
+      return Applied.Reason.NOT_OPEN;
+    }
+    if (!fence(author, epoch(run))) {
+      return Applied.Reason.FENCE;
+    }
+    if (!run.knows(branch)) {
+      return Applied.Reason.CHAIN;
+    }
+    return chain(run.branch(branch), author, base, position) ? null : Applied.Reason.CHAIN;
+  }
+
+  /**
+   * Rule <b>Fence</b>: a command is accepted only in an entry of the term in which it was computed. Comparing entry
+   * terms alone would reject nothing, because they never decrease along a log, while queues and re-elections can put
+   * old commands into new entries. With an {@link OwnerTable}, the epoch of the run's slot at this log index replaces
+   * the term, so the owner's commands are accepted under any leader.
+   */
+  static boolean fence(Author author, long epoch) {
+    return author.epoch() == epoch;
+  }
+
+  /**
+   * Rule <b>Chain</b>: a command must fill the next empty position of its branch and continue the history that its
+   * author knows. Either the author read all earlier positions from the journal, or it wrote the previous outcome
+   * itself. The first write wins.
+   */
+  static boolean chain(BranchHead head, Author author, long base, long position) {
+    return position == head.next() && (base == position - 1 || author.equals(head.lastAuthor()));
+  }
+
+  /** Rule <b>At most once</b>, replicated half: a position has at most one intent, whose holder never changes. */
+  static boolean intentFree(BranchHead head) {
+    return head.intent() == null;
+  }
+
+  /**
+   * Checks that there is at least one outcome, that an end comes last and in the right branch, and that every received
+   * signal is in the inbox. Returns the violation, or null.
+   */
+  private Applied.@Nullable Reason inspect(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
+    if (outcomes.isEmpty()) {
+      return Applied.Reason.MALFORMED;
+    }
+    for (int i = 0; i < outcomes.size(); i++) {
+      Outcome outcome = outcomes.get(i);
+      boolean last = i == outcomes.size() - 1;
+      boolean main = branch.equals(BranchPath.MAIN);
+      if (outcome instanceof Outcome.Ended && !(last && main)
+          || outcome instanceof Outcome.BranchEnded && (!last || main)) {
+        return Applied.Reason.MALFORMED;
+      }
+      if (outcome instanceof Outcome.Received received && !signals.waits(run, received.entry().sequence())) {
+        return Applied.Reason.NO_SIGNAL;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * The group-wide metadata, written in the same batch as the changes that it describes.
+   *
+   * @param format the group's {@link Format}
+   * @param applied the last log entry that the state contains
+   * @param clockMs the group's clock: the latest time in any applied command. Never decreases
+   * @param nextRun the number of the next run
+   * @param openRuns the number of runs that have not ended
+   * @param endedRuns the number of finished runs that are retained
+   * @param asleepRuns the number of open runs that are sleeping
+   * @param clusterId distinguishes the cluster from others with the same name; empty in format 1
+   */
+  public record Meta(
+      int format, SnapshotMetadata applied, long clockMs, long nextRun, long openRuns, long endedRuns, long asleepRuns,
+      String clusterId) {
+    public static final Meta EMPTY = new Meta(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
+
+    Meta applied(SnapshotMetadata changed) {
+      return new Meta(format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
+    }
+
+    /** Advances the group's clock, which stays monotonic even if leaders' clocks differ or go backwards. */
+    Meta clock(long timeMs) {
+      return timeMs <= clockMs
+          ? this
+          : new Meta(format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
+    }
+
+    /** Counts a new open run, which takes the next run number. */
+    public Meta begun() {
+      return new Meta(format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
+    }
+
+    /** Adds these differences to the run counts. */
+    public Meta more(long open, long ended, long asleep) {
+      return new Meta(
+          format, applied, clockMs, nextRun, openRuns + open, endedRuns + ended, asleepRuns + asleep, clusterId);
+    }
+
+    /** Raises the format, and sets the cluster ID if there is none yet. */
+    public Meta raised(int higher, String id) {
+      return new Meta(
+          higher, applied, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId.isEmpty() ? id : clusterId);
+    }
+
+    /**
+     * Returns the metadata for a cluster that is restored from a backup of this state.
+     *
+     * @param otherId replaces the cluster ID, if there is one; null to keep it
+     */
+    public Meta founding(ConfState members, @Nullable String otherId) {
+      return new Meta(
+          format,
+          new SnapshotMetadata(applied.index(), applied.term(), members),
+          clockMs,
+          nextRun,
+          openRuns,
+          endedRuns,
+          asleepRuns,
+          otherId == null || clusterId.isEmpty() ? clusterId : otherId);
+    }
+  }
+}

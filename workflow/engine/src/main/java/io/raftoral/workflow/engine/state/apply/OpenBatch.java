@@ -1,0 +1,246 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.storage.StateStore;
+import io.raftoral.storage.StorageException;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Applied;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defers the applier's writes across many entries, until the batch is large or another thread needs the store. A run
+ * receives most of what a step needs as events, and a follower's store may not be read for seconds. A record that
+ * changes with every entry is therefore written once, a short-lived record is never written, and no step waits for the
+ * store.
+ *
+ * <p>The delay is invisible to readers: a thread that reads, views or flushes {@linkplain #store() the store} first
+ * writes the batch itself. A crash loses the batch like any other unflushed data, and the entries are applied again
+ * from the log. While there are readers, each batch is written immediately, so that they do not wait for the applier.
+ */
+public final class OpenBatch {
+  /**
+   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One batch of log entries is never
+   * split.
+   */
+  static final long MAX_BYTES = 384 << 10;
+
+  /** The number of batches that are written immediately after a read. */
+  static final int AFTER_A_READ = 4;
+
+  /**
+   * Bound during a scan of the store. A read nested in a scan need not be newer than the scan, and must not wait for
+   * the lock. That could deadlock: the lock holder may be waiting for a thread that closes the store, which in turn
+   * waits for the scan.
+   */
+  private static final ScopedValue<OpenBatch> WALKS = ScopedValue.newInstance();
+
+  private final Applier applier;
+  private final StateStore store;
+  private final Consumer<StorageException> unwritable;
+  private final AtomicBoolean wasUnwritable = new AtomicBoolean();
+
+  /**
+   * Held for longer than most short locks. A virtual thread that queued for it and then waited for a carrier would
+   * stall the apply thread.
+   */
+  private final ShortLock lock = ShortLock.first();
+
+  /** Whether the store lacks applied changes that other threads may already know about. */
+  private volatile boolean isAhead;
+
+  private volatile boolean wasRead;
+
+  // Guarded by the lock.
+
+  /** Whether an entry is partially applied. The batch must never be written in that state. */
+  private boolean isTorn;
+
+  private long bytes;
+  private int eagerBatches;
+
+  /**
+   * Creates the batch for an applier that writes to {@code store}.
+   *
+   * @param unwritable called once if a reader fails to write the batch; the node must then stop, even if no further
+   *     entry arrives
+   */
+  public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> unwritable) {
+    this.applier = applier;
+    this.store = store;
+    this.unwritable = unwritable;
+  }
+
+  // ------------------------------------------------------------------------------------- the apply thread
+
+  /**
+   * {@linkplain Applier#apply Applies} entries.
+   *
+   * @param sizeBytes the total size of their commands
+   * @param atOnce whether to force a write before returning
+   */
+  public List<Applied> apply(List<Committed> entries, long sizeBytes, boolean atOnce) {
+    try (ShortLock _ = lock.hold()) {
+      isTorn = true;
+      List<Applied> events = applier.gather(entries);
+      isTorn = false;
+      isAhead = true;
+      bytes += sizeBytes;
+      if (wasRead) {
+        wasRead = false;
+        eagerBatches = AFTER_A_READ;
+      }
+      if (atOnce || eagerBatches > 0) {
+        eagerBatches = Math.max(0, eagerBatches - 1);
+        write();
+      }
+      return events;
+    }
+  }
+
+  /** Writes the batch if it is large. Call this after notifying the threads that wait for the last entries. */
+  public void writeIfLarge() {
+    try (ShortLock _ = lock.hold()) {
+      if (bytes >= MAX_BYTES || applier.hasGatheredMuch()) {
+        write();
+      }
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------- any thread
+
+  /**
+   * Writes the batch, so that the store contains everything that has been applied.
+   *
+   * @throws StorageException if the write fails, or the applier has failed
+   */
+  public void write() {
+    if (!isAhead) {
+      return;
+    }
+    try (ShortLock _ = lock.hold()) {
+      if (isAhead && isTorn) {
+        throw new StorageException(StorageException.Kind.CLOSED, "the state is closed, since an entry of the log could not be applied");
+      }
+      if (isAhead) {
+        applier.write();
+        bytes = 0;
+        isAhead = false;
+      }
+    }
+  }
+
+  /** Whether the calling thread is currently applying entries or writing the batch. */
+  public boolean isInUseHere() {
+    return lock.isHeldByCurrentThread();
+  }
+
+  /** Returns a view of the store that writes the pending batch before each read. The applier must not use it. */
+  public StateStore store() {
+    return store(_ -> {});
+  }
+
+  /**
+   * Like {@link #store()}, but first passes a failed read's exception to {@code failed}, which runs on the reading
+   * thread and may throw a different one.
+   */
+  public StateStore store(Consumer<StorageException> failed) {
+    return new Current(failed);
+  }
+
+  private final class Current implements StateStore {
+    private final Consumer<StorageException> failed;
+
+    Current(Consumer<StorageException> failed) {
+      this.failed = failed;
+    }
+
+    private void catchUp() {
+      if (!wasRead) {
+        wasRead = true;
+      }
+      if (!isAhead || WALKS.isBound()) {
+        return;
+      }
+      try {
+        OpenBatch.this.write();
+      } catch (StorageException e) {
+        // A closed store needs no report: it was closed on purpose or after a known failure.
+        if (e.kind() != StorageException.Kind.CLOSED && !wasUnwritable.getAndSet(true)) {
+          unwritable.accept(e);
+        }
+        throw e;
+      }
+    }
+
+    private void walk(Runnable walk) {
+      try {
+        catchUp();
+        ScopedValue.where(WALKS, OpenBatch.this).run(walk);
+      } catch (StorageException e) {
+        failed.accept(e);
+        throw e;
+      }
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+      try {
+        catchUp();
+        return store.get(key);
+      } catch (StorageException e) {
+        failed.accept(e);
+        throw e;
+      }
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] to, Visitor visitor) {
+      walk(() -> store.scan(from, to, visitor));
+    }
+
+    @Override
+    public void scanBackwards(byte[] from, byte[] to, Visitor visitor) {
+      walk(() -> store.scanBackwards(from, to, visitor));
+    }
+
+    @Override
+    public void leap(byte[] from, byte[] to, Leaper visitor) {
+      walk(() -> store.leap(from, to, visitor));
+    }
+
+    @Override
+    public View view() {
+      catchUp();
+      return store.view();
+    }
+
+    @Override
+    public void flush() {
+      catchUp();
+      store.flush();
+    }
+
+    @Override
+    public Replacement replace(byte[] from, byte[] to) {
+      return store.replace(from, to);
+    }
+
+    @Override
+    public Batch newBatch() {
+      throw new UnsupportedOperationException("only the applier writes");
+    }
+
+    @Override
+    public void write(Batch batch) {
+      throw new UnsupportedOperationException("only the applier writes");
+    }
+
+    @Override
+    public void close() {
+      throw new UnsupportedOperationException("this view cannot be closed; close the underlying store");
+    }
+  }
+}

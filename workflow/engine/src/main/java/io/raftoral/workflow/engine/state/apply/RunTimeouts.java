@@ -1,0 +1,65 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.RunInfo.Origin;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.Format;
+import java.util.List;
+
+/**
+ * Carries the timeout of a start over to restarts. A deadline is not enough for that: a restart gets the full timeout again. Older formats
+ * drop the timeout at a restart, and replicas must keep doing so until every member has format 4.
+ */
+final class RunTimeouts {
+  /** How many earlier runs are read to recover a timeout that an older format did not store. Part of the state machine. */
+  private static final int MAX_PREDECESSORS = 100;
+
+  private final StateWriter writer;
+
+  RunTimeouts(StateWriter writer) {
+    this.writer = writer;
+  }
+
+  /** The timeout to store with a new run. */
+  long stored(long timeoutMs) {
+    return writer.meta.format() < Format.FOURTH ? Origin.NO_DEADLINE : timeoutMs;
+  }
+
+  /** The timeout to store with a run that continues or restarts {@code run}. */
+  long inherited(RunInfo run) {
+    Origin origin = run.origin();
+    if (writer.meta.format() < Format.FOURTH || origin.timeoutMs() != Origin.NO_DEADLINE) {
+      return origin.timeoutMs();
+    }
+    if (origin.queued() != null) {
+      return origin.queued().timeoutMs();
+    }
+    return origin.deadlineMs() == Origin.NO_DEADLINE ? Origin.NO_DEADLINE : recovered(run);
+  }
+
+  /** Derives the timeout from the deadline and the start time of the oldest run that is still there. It is never too long. */
+  private long recovered(RunInfo run) {
+    RunInfo oldest = run;
+    for (int i = 0; i < MAX_PREDECESSORS && oldest.origin().previous() != Origin.NOBODY; i++) {
+      RunInfo previous = writer.info(oldest.slot(), oldest.origin().previous());
+      if (previous == null) {
+        break;
+      }
+      oldest = previous;
+    }
+    return Math.max(1, run.origin().deadlineMs() - oldest.startedMs() - oldest.origin().delayMs());
+  }
+
+  /** The deadline of a restarted run that does not wait in a queue. The timeout starts when what is left of a start delay has passed. */
+  long deadlineMs(Origin origin, Command.Restart restart) {
+    long delayLeftMs = 0;
+    List<ByteString> main = origin.delayMs() == 0 ? List.of() : restart.parts().getFirst().outcomes();
+    if (!main.isEmpty() && Outcome.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
+      delayLeftMs = Math.max(0, delay.deadlineMs() - writer.clockMs());
+    }
+    return writer.deadlineMs(origin.timeoutMs(), delayLeftMs);
+  }
+}

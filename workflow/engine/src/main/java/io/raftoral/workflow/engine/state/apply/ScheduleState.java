@@ -1,0 +1,303 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.OpenRun;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Schedule;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies schedule commands to the replicated state. Each due time starts at most one run: a schedule stores its next
+ * due time and advances it atomically with the start. A command for any other time is stale and changes nothing.
+ *
+ * <p>The proposer computes due times and puts them in the command, because time zone rules depend on the Java release,
+ * which may differ between nodes.
+ */
+final class ScheduleState {
+  /** The maximum number of schedules. Part of the state machine: it must be the same on every node. */
+  static final int MAX_SCHEDULES = 10_000;
+
+  /** The maximum number of due times that a schedule buffers while its previous run is open. */
+  static final int MAX_WAITING = 1_000;
+
+  private final StateWriter writer;
+  private final Signals signals;
+  private final QueueState queues;
+
+  ScheduleState(StateWriter writer, Signals signals, QueueState queues) {
+    this.writer = writer;
+    this.signals = signals;
+    this.queues = queues;
+  }
+
+  private void put(@Nullable Schedule before, Schedule after) {
+    String id = after.id();
+    if (before != null && before.progress().nextMs() != Schedule.NEVER) {
+      writer.batch.delete(writer.keys.scheduleDue(before.progress().nextMs(), id));
+    }
+    if (after.progress().nextMs() != Schedule.NEVER) {
+      writer.batch.put(writer.keys.scheduleDue(after.progress().nextMs(), id), new byte[0]);
+    }
+    writer.put(writer.keys.schedule(id), after.encode().toByteArray());
+    String zone = after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "";
+    writer.events.add(new Applied.Rescheduled(id, zone, after.progress().isFailing(), missingQueue(after)));
+  }
+
+  /** The name of the schedule's queue if that does not exist, otherwise empty. */
+  private String missingQueue(Schedule schedule) {
+    QueueEntry entry = schedule.queue();
+    return entry == null || queues.find(entry.queue()) != null ? "" : entry.queue();
+  }
+
+  private void remove(Schedule schedule) {
+    if (schedule.progress().nextMs() != Schedule.NEVER) {
+      writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
+    }
+    writer.delete(writer.keys.schedule(schedule.id()));
+    writer.events.add(new Applied.Rescheduled(schedule.id(), "", false, ""));
+  }
+
+  void create(Command.CreateSchedule c) {
+    Schedule wanted = c.schedule();
+    Schedule known = writer.schedule(wanted.id());
+    Applied.Reception reception;
+    if (known != null && known.sameAs(wanted)) {
+      reception = Applied.Reception.KNOWN;
+    } else if (!c.seen().isEmpty() && (known == null || !known.isAs(c.seen(), false))) {
+      reception = Applied.Reception.SCHEDULE_CHANGED;
+    } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(wanted).isEmpty()) {
+      reception = Applied.Reception.QUEUE_GONE;
+    } else if (known != null && c.replace()) {
+      put(known, changed(known, wanted));
+      reception = Applied.Reception.ACCEPTED;
+    } else if (known != null) {
+      reception = Applied.Reception.SCHEDULE_TAKEN;
+    } else if (count() >= MAX_SCHEDULES) {
+      reception = Applied.Reception.TOO_MANY_SCHEDULES;
+    } else {
+      put(null, wanted.with(passed(wanted.progress(), c.timeMs())));
+      reception = Applied.Reception.ACCEPTED;
+    }
+    writer.events.add(new Applied.Requested(wanted.id(), c.requestId(), reception));
+  }
+
+  /** Returns the schedule with its new definition and its existing progress. */
+  private Schedule changed(Schedule known, Schedule wanted) {
+    Schedule.Progress before = known.progress();
+    Schedule.Progress after = before.versioned(wanted.progress().version());
+    boolean keepsTimes = before.paused() || known.timing().equals(wanted.timing()) && known.type().equals(wanted.type());
+    if (!keepsTimes) {
+      after = after.due(wanted.progress().nextMs()).passed(wanted.progress().passedMs());
+    }
+    Schedule changed =
+        new Schedule(
+            wanted.id(),
+            wanted.type(),
+            wanted.input(),
+            wanted.timing(),
+            wanted.overlap(),
+            wanted.catchUpMs(),
+            wanted.headers(),
+            known.createdMs(),
+            after)
+            .withQueue(wanted.queue());
+    long dueMs = before.nextMs();
+    if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
+      return changed;
+    }
+    // The schedule is due under its old timing. A proposal for that time is now stale, so handle it here.
+    boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
+    return missed ? changed.with(after.skipped(1)) : fire(changed, dueMs);
+  }
+
+  private long count() {
+    long[] count = {0};
+    writer.each(writer.keys.schedules(), (key, value) -> count[0]++);
+    return count[0];
+  }
+
+  void change(Command.ChangeSchedule c) {
+    Schedule schedule = writer.schedule(c.id());
+    if (schedule == null) {
+      // Deleting a schedule twice succeeds twice.
+      boolean done = c.action() == Command.ScheduleAction.DELETE;
+      writer.events.add(
+          new Applied.Requested(
+              c.id(), c.requestId(), done ? Applied.Reception.KNOWN : Applied.Reception.NO_SCHEDULE));
+      return;
+    }
+    Schedule.Progress progress = schedule.progress();
+    if (!schedule.isAs(c.seen(), c.action() == Command.ScheduleAction.BACKFILL)) {
+      Applied.Reception reception = isDone(c, schedule) ? Applied.Reception.KNOWN : Applied.Reception.SCHEDULE_CHANGED;
+      writer.events.add(new Applied.Requested(c.id(), c.requestId(), reception));
+      return;
+    }
+    switch (c.action()) {
+      case PAUSE -> put(schedule, schedule.with(progress.pause(true).due(Schedule.NEVER)));
+      case RESUME -> {
+        if (progress.paused()) {
+          Schedule.Progress resumed = progress.pause(false).due(c.nextMs()).versioned(c.version());
+          put(schedule, schedule.with(passed(resumed, c.timeMs())));
+        }
+      }
+      case DELETE -> remove(schedule);
+      case BACKFILL -> {
+        Schedule now = schedule.with(progress.versioned(c.version()));
+        for (long timeMs : c.timesMs()) {
+          now = backfill(now, timeMs);
+        }
+        put(schedule, now);
+      }
+    }
+    writer.events.add(new Applied.Requested(c.id(), c.requestId(), Applied.Reception.ACCEPTED));
+  }
+
+  /** Whether the change is already in effect, as when a client retries after a lost response. */
+  private boolean isDone(Command.ChangeSchedule c, Schedule schedule) {
+    return switch (c.action()) {
+      case PAUSE -> schedule.progress().paused();
+      case RESUME -> !schedule.progress().paused();
+      case DELETE -> false;
+      case BACKFILL ->
+          c.timesMs().stream()
+              .allMatch(
+                  timeMs ->
+                      schedule.progress().waiting().contains(timeMs)
+                          || writer.info(RunInfo.idOf(schedule.id(), Instant.ofEpochMilli(timeMs))) != null);
+    };
+  }
+
+  /** Advances a due schedule and starts a run, subject to its catch-up window and overlap policy. */
+  void due(Command.ScheduleDue d) {
+    Schedule schedule = writer.schedule(d.id());
+    if (schedule == null || schedule.progress().nextMs() != d.dueMs() || writer.clockMs() < d.dueMs()) {
+      return;
+    }
+    Schedule moved =
+        schedule.with(passed(schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
+    boolean missed = writer.clockMs() - d.dueMs() > schedule.catchUpMs();
+    put(schedule, missed ? moved.with(moved.progress().skipped(1 + d.leftOut())) : fire(moved, d.dueMs()));
+  }
+
+  /**
+   * Records the last elapsed due time, except in format 1: it has no such field, and all nodes must store the same.
+   */
+  private Schedule.Progress passed(Schedule.Progress progress, long passedMs) {
+    return writer.meta.format() == Format.FIRST ? progress : progress.passed(passedMs);
+  }
+
+  /** Moves the next due time after a change of time zone rules. */
+  void retime(Command.RetimeSchedule r) {
+    Schedule schedule = writer.schedule(r.id());
+    if (schedule != null && schedule.progress().nextMs() == r.dueMs()) {
+      put(schedule, schedule.with(schedule.progress().due(r.nextMs())));
+    }
+  }
+
+  private Schedule fire(Schedule schedule, long atMs) {
+    OpenRun running = running(schedule);
+    Schedule.Progress progress = schedule.progress();
+    if (running == null && progress.waiting().isEmpty()) {
+      return begin(schedule, atMs);
+    }
+    return switch (schedule.overlap()) {
+      case SKIP -> schedule.with(progress.skipped(1));
+      case ALLOW -> begin(schedule, atMs);
+      case BUFFER_ONE -> schedule.with(progress.waiting().isEmpty() ? progress.waits(atMs) : progress.skipped(1));
+      case BUFFER_ALL -> queue(schedule, atMs);
+      case CANCEL_OTHER -> {
+        if (running != null) {
+          signals.askToEnd(running, "schedule " + schedule.id() + " starts the next run");
+        }
+        yield schedule.with(progress.skipped(progress.waiting().size()).waiting(List.of(atMs)));
+      }
+      case TERMINATE_OTHER -> {
+        if (running != null) {
+          signals.stop(running, RunStatus.TERMINATED, "schedule " + schedule.id() + " starts the next run");
+        }
+        yield begin(schedule, atMs);
+      }
+    };
+  }
+
+  private Schedule backfill(Schedule schedule, long atMs) {
+    boolean free = running(schedule) == null && schedule.progress().waiting().isEmpty();
+    return free || schedule.overlap() == OverlapPolicy.ALLOW ? begin(schedule, atMs) : queue(schedule, atMs);
+  }
+
+  private static Schedule queue(Schedule schedule, long atMs) {
+    Schedule.Progress progress = schedule.progress();
+    return schedule.with(progress.waiting().size() < MAX_WAITING ? progress.waits(atMs) : progress.skipped(1));
+  }
+
+  private @Nullable OpenRun running(Schedule schedule) {
+    RunInfo last =
+        schedule.progress().lastWorkflowId().isEmpty() ? null : writer.info(schedule.progress().lastWorkflowId());
+    return last == null ? null : writer.open(last);
+  }
+
+  /** Starts the run for a due time, unless it already exists. */
+  private Schedule begin(Schedule schedule, long atMs) {
+    String id = RunInfo.idOf(schedule.id(), Instant.ofEpochMilli(atMs));
+    if (writer.info(id) != null) {
+      return schedule;
+    }
+    RunInfo.Origin origin = RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
+    QueueEntry queue = schedule.queue();
+    // First remove runs that just ended from their queues, so that they do not cause this one to be rejected.
+    queues.leaveEnded();
+    if (queue == null) {
+      writer.begin(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
+    } else if (queues.refusal(queue) == null) {
+      RunInfo.Queued place = queues.ticket(queue, RunInfo.Origin.NO_DEADLINE);
+      queues.enter(
+          writer.create(id, schedule.type(), schedule.progress().version(), schedule.input(), origin.withQueued(place)), place);
+    } else {
+      return schedule.with(schedule.progress().skipped(1));
+    }
+    return schedule.with(schedule.progress().started(atMs, id));
+  }
+
+  /** Records how a scheduled run ended. Formats before 3 have no field for this. */
+  private Schedule ended(Schedule schedule, RunInfo run) {
+    RunHead head = writer.headOrNull(run.slot(), run.run());
+    Instant due = run.dueTime().orElse(null);
+    return writer.meta.format() < Format.THIRD || head == null || due == null
+        ? schedule
+        : schedule.with(schedule.progress().ended(new Schedule.End(due.toEpochMilli(), head.endedMs(), head.status())));
+  }
+
+  /** Records the ends of scheduled runs and starts buffered runs. */
+  void ended(List<RunInfo> runs) {
+    for (RunInfo run : runs) {
+      Schedule schedule = writer.schedule(run.origin().schedule());
+      if (schedule == null) {
+        continue;
+      }
+      Schedule now = ended(schedule, run);
+      boolean moved = !now.equals(schedule);
+      // A due time whose workflow ID is in use starts nothing, and must not block later ones.
+      while (running(now) == null && !now.progress().waiting().isEmpty()) {
+        List<Long> waiting = new ArrayList<>(now.progress().waiting());
+        long atMs = waiting.removeFirst();
+        now = begin(now.with(now.progress().waiting(waiting)), atMs);
+        moved = true;
+      }
+      if (moved) {
+        put(schedule, now);
+      }
+    }
+  }
+}

@@ -1,0 +1,520 @@
+package io.raftoral.workflow.engine.state.codec;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.QueueCodec;
+import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WireCodec;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Encodes and decodes the commands in the Raft log.
+ *
+ * <p>Every command carries the oldest applier version that understands it. An older node stops with
+ * {@link UnknownCommandException}; it never skips a command.
+ */
+public final class CommandCodec {
+  /** The newest command version that this release can apply. */
+  static final int APPLIER_VERSION = 5;
+
+  private CommandCodec() {}
+
+  /** Encodes a command for the log. */
+  public static byte[] encode(Command command) {
+    return switch (command) {
+      case Command.Checkpoint checkpoint -> StepCodec.encode(version(command), checkpoint);
+      case Command.AskPlace ask -> StepCodec.encode(version(command), ask);
+      default -> message(command).toByteArray();
+    };
+  }
+
+  private static WorkflowProto.Command message(Command command) {
+    WorkflowProto.Command.Builder builder =
+        WorkflowProto.Command.newBuilder().setVersion(version(command)).setTimeMs(command.timeMs());
+    switch (command) {
+      case Command.Start s -> builder.setStart(start(s));
+      case Command.Restart r -> builder.setRestart(restart(r));
+      case Command.Signal s ->
+          builder.setSignal(
+              WorkflowProto.Signal.newBuilder()
+                  .setWorkflowId(s.workflowId())
+                  .setRequestId(s.requestId())
+                  .setName(s.name())
+                  .setValue(UnsafeByteOperations.unsafeWrap(s.value()))
+                  .setUpdate(s.update())
+                  .setRun(s.run())
+                  .setStrict(s.strict())
+                  .setBy(s.by()));
+      case Command.Cancel c ->
+          builder.setCancel(
+              WorkflowProto.Cancel.newBuilder()
+                  .setWorkflowId(c.workflowId())
+                  .setRequestId(c.requestId())
+                  .setReason(c.reason())
+                  .setTerminate(c.terminate())
+                  .setRun(c.run())
+                  .setBy(c.by()));
+      case Command.Expire e -> builder.setExpire(
+              WorkflowProto.Expire.newBuilder().setRun(ref(e.run(), e.slot())).setUndo(e.undo()).setEpoch(e.epoch()));
+      case Command.AssignSlots a -> {
+        WorkflowProto.Assign.Builder assign = WorkflowProto.Assign.newBuilder().setFrom(a.from());
+        for (Command.AssignSlots.Part part : a.parts()) {
+          assign.addParts(
+              WorkflowProto.Assign.Part.newBuilder()
+                  .setSlots(UnsafeByteOperations.unsafeWrap(part.slots().toByteArray()))
+                  .setTo(part.to().encode()));
+        }
+        a.types().forEach(type -> assign.addTypes(Stored.type(type)));
+        BitSet marked = a.marked();
+        builder.setAssign(marked == null ? assign : assign.setMarked(UnsafeByteOperations.unsafeWrap(marked.toByteArray())));
+      }
+      case Command.Checkpoint _, Command.AskPlace _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
+      case Command.Intent i ->
+          builder.setIntent(
+              WorkflowProto.Intent.newBuilder()
+                  .setRun(ref(i.run(), i.slot()))
+                  .setBranch(Stored.branch(i.branch()))
+                  .setBy(Stored.by(i.author()))
+                  .setBase(i.base())
+                  .setPosition(i.position()));
+      case Command.Rest r -> {
+        WorkflowProto.Rest.Builder rest =
+            WorkflowProto.Rest.newBuilder()
+                .setRun(ref(r.run(), r.slot()))
+                .setTerm(r.term())
+                .setRevision(r.revision())
+                .setWakeMs(r.wakeMs())
+                .addAllActivities(r.activities().stream().map(WireCodec::encode).toList());
+        builder.setRest(r.places().isEmpty() ? rest : rest.addAllPlaces(r.places()).setHolder(r.holder().encode()));
+      }
+      case Command.Forget f -> {
+        WorkflowProto.Forget.Builder forget =
+            WorkflowProto.Forget.newBuilder().setEndedBeforeMs(f.endedBeforeMs()).setKeepAwaited(f.keepAwaited());
+        f.runs().forEach(run -> forget.addRuns(ref(run.run(), run.slot())));
+        f.next().forEach(run -> forget.addNext(ref(run.run(), run.slot())));
+        builder.setForget(forget);
+      }
+      case Command.Delete d ->
+          builder.setDeleteRun(WorkflowProto.DeleteRun.newBuilder().setWorkflowId(d.workflowId()).setRun(d.run()).setRequestId(d.requestId()));
+      case Command.Progress p ->
+          builder.setProgress(
+              WorkflowProto.Progress.newBuilder()
+                  .setRun(ref(p.run(), p.slot()))
+                  .setBranch(Stored.branch(p.branch()))
+                  .setTerm(p.term())
+                  .setPosition(p.position())
+                  .setFirst(p.first())
+                  .setValue(UnsafeByteOperations.unsafeWrap(p.json())));
+      case Command.Diverged d ->
+          builder.setDiverged(
+              WorkflowProto.Diverged.newBuilder()
+                  .setWorkflowId(d.workflowId())
+                  .setRun(d.run())
+                  .setDivergence(WireCodec.encode(d.divergence()))
+                  .setRequestId(d.requestId()));
+      case Command.Announce a -> builder.setAnnounce(Stored.node(a.node()).setRequestId(a.requestId()));
+      case Command.StartAgain again -> {
+        WorkflowProto.StartAgain.Builder start =
+            WorkflowProto.StartAgain.newBuilder()
+                .setStart(start(again.start()))
+                .setRequestId(again.requestId())
+                .setReuse(WireCodec.encode(again.reuse()))
+                .setSignal(again.signal())
+                .setSignalValue(UnsafeByteOperations.unsafeWrap(again.value()))
+                .setStrict(again.strict());
+        QueueEntry queue = again.queue();
+        builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
+      }
+      case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.wanted()));
+      case Command.ChangeQueue change -> builder.setChangeQueue(QueueCodec.encode(change.wanted()));
+      case Command.QueueDue due -> builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
+      case Command.ReturnPlace back ->
+          builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).addAllNumbers(back.numbers()));
+      case Command.PassPlace pass ->
+          builder.setPassPlace(
+              WorkflowProto.PassPlace.newBuilder()
+                  .setHolder(pass.holder().encode())
+                  .setNumber(pass.number())
+                  .setRun(ref(pass.run().run(), pass.run().slot()))
+                  .setEffect(pass.effect())
+                  .setPasses(pass.passes()));
+      case Command.KeepPlaces keep -> builder.setKeepPlaces(WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
+      case Command.LosePlaces lose ->
+          builder.setLosePlaces(WorkflowProto.LosePlaces.newBuilder().addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
+      case Command.Raise r -> builder.setRaise(WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
+      case Command.CreateSchedule s ->
+          builder.setCreateSchedule(
+              WorkflowProto.CreateSchedule.newBuilder()
+                  .setSchedule(s.schedule().encode())
+                  .setRequestId(s.requestId())
+                  .setReplace(s.replace())
+                  .setSeen(s.seen()));
+      case Command.ChangeSchedule s -> {
+        WorkflowProto.ChangeSchedule.Builder change =
+            WorkflowProto.ChangeSchedule.newBuilder()
+                .setId(s.id())
+                .setRequestId(s.requestId())
+                .setAction(action(s.action()))
+                .addAllTimesMs(s.timesMs())
+                .setTypeVersion(s.version())
+                .setSeen(s.seen());
+        builder.setChangeSchedule(s.nextMs() == Schedule.NEVER ? change : change.setNextMs(s.nextMs()));
+      }
+      case Command.ScheduleDue d -> {
+        WorkflowProto.ScheduleDue.Builder due =
+            WorkflowProto.ScheduleDue.newBuilder().setId(d.id()).setDueMs(d.dueMs()).setTypeVersion(d.version());
+        if (d.leftOut() > 0) {
+          due.setPassedMs(d.passedMs()).setLeftOut(d.leftOut());
+        }
+        builder.setScheduleDue(d.nextMs() == Schedule.NEVER ? due : due.setNextMs(d.nextMs()));
+      }
+      case Command.RetimeSchedule r -> {
+        WorkflowProto.RetimeSchedule.Builder retime =
+            WorkflowProto.RetimeSchedule.newBuilder().setId(r.id()).setDueMs(r.dueMs());
+        builder.setRetimeSchedule(r.nextMs() == Schedule.NEVER ? retime : retime.setNextMs(r.nextMs()));
+      }
+      case Command.Enroll e -> builder.setRoster(e.roster().encode());
+      case Command.Wake w -> builder.setWake(WorkflowProto.Wake.newBuilder().setRun(ref(w.run(), w.slot())));
+    }
+    return builder.build();
+  }
+
+  /** Returns the oldest applier version that understands the command with the fields that it uses. */
+  private static int version(Command command) {
+    return switch (command) {
+      case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
+      case Command.Restart r when !r.by().isEmpty() || r.parts().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
+      case Command.CreateSchedule s when s.replace() || !s.seen().isEmpty() -> 4;
+      case Command.ChangeSchedule s when !s.seen().isEmpty() -> 4;
+      case Command.Forget _,
+          Command.Progress _,
+          Command.Restart _,
+          Command.Announce _,
+          Command.CreateSchedule _,
+          Command.ChangeSchedule _,
+          Command.ScheduleDue _,
+          Command.Enroll _ ->
+          2;
+      case Command.Delete _ -> 5;
+      case Command.AssignSlots a when a.marked() != null -> 5;
+      case Command.AssignSlots _,
+          Command.PutQueue _,
+          Command.ChangeQueue _,
+          Command.QueueDue _,
+          Command.AskPlace _,
+          Command.ReturnPlace _,
+          Command.PassPlace _,
+          Command.KeepPlaces _,
+          Command.LosePlaces _ ->
+          4;
+      case Command.Expire e when e.epoch() > 0 -> 4;
+      case Command.Expire e when e.undo() -> 3;
+      case Command.Start s when !s.headers().isEmpty() -> 3;
+      case Command.Signal s when s.run() != Command.ANY_RUN || s.strict() || !s.by().isEmpty() -> 4;
+      case Command.StartAgain again when again.strict() || again.start().delayMs() > 0 || again.queue() != null -> 4;
+      case Command.Cancel c when c.run() != Command.ANY_RUN || !c.by().isEmpty() -> 4;
+      case Command.Raise _, Command.RetimeSchedule _, Command.StartAgain _, Command.Diverged _ -> 3;
+      default -> 1;
+    };
+  }
+
+  /**
+   * Decodes the result of {@link #encode}.
+   *
+   * @throws UnknownCommandException if this release cannot apply the command
+   */
+  public static Command decode(byte[] bytes, int at, int length) {
+    ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes, at, length);
+    Command ofStep = StepCodec.command(encoded);
+    return ofStep != null ? ofStep : decode(encoded);
+  }
+
+  private static Command decode(ByteString encoded) {
+    WorkflowProto.Command command;
+    try {
+      command = Stored.parse(WorkflowProto.Command.parser(), encoded);
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new UnknownCommandException("a command that cannot be read (" + malformed.getMessage() + ")");
+    }
+    if (command.getVersion() > APPLIER_VERSION) {
+      throw new UnknownCommandException(
+          "a command of version " + command.getVersion() + " (the newest known is " + APPLIER_VERSION + ")");
+    }
+    long timeMs = command.getTimeMs();
+    return switch (command.getKindCase()) {
+      case START -> start(timeMs, command.getStart());
+      case RESTART -> restart(timeMs, command.getRestart());
+      case SIGNAL -> {
+        WorkflowProto.Signal s = command.getSignal();
+        yield new Command.Signal(
+            timeMs, s.getWorkflowId(), s.getRequestId(), s.getName(), s.getValue().toByteArray(), s.getUpdate(), s.getRun(),
+            s.getStrict(), s.getBy());
+      }
+      case CANCEL -> {
+        WorkflowProto.Cancel c = command.getCancel();
+        yield new Command.Cancel(timeMs, c.getWorkflowId(), c.getRequestId(), c.getReason(), c.getTerminate(), c.getRun(), c.getBy());
+      }
+      case EXPIRE -> {
+        WorkflowProto.Expire e = command.getExpire();
+        yield new Command.Expire(timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), e.getEpoch());
+      }
+      case ASSIGN -> {
+        WorkflowProto.Assign a = command.getAssign();
+        yield new Command.AssignSlots(
+            timeMs,
+            a.getFrom(),
+            a.getPartsList().stream()
+                .map(part -> new Command.AssignSlots.Part(BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
+                .toList(),
+            a.getTypesList().stream().map(Stored::type).toList(),
+            a.hasMarked() ? BitSet.valueOf(a.getMarked().toByteArray()) : null);
+      }
+      case CHECKPOINT -> {
+        WorkflowProto.Checkpoint c = command.getCheckpoint();
+        yield new Command.Checkpoint(
+            timeMs,
+            c.getRun().getRun(),
+            c.getRun().getSlot(),
+            Stored.branch(c.getBranch()),
+            Stored.author(c.getBy()),
+            c.getBase(),
+            c.getFirst(),
+            c.getOutcomesList());
+      }
+      case INTENT -> {
+        WorkflowProto.Intent i = command.getIntent();
+        yield new Command.Intent(
+            timeMs,
+            i.getRun().getRun(),
+            i.getRun().getSlot(),
+            Stored.branch(i.getBranch()),
+            Stored.author(i.getBy()),
+            i.getBase(),
+            i.getPosition());
+      }
+      case REST -> {
+        WorkflowProto.Rest r = command.getRest();
+        yield new Command.Rest(
+            timeMs,
+            r.getRun().getRun(),
+            r.getRun().getSlot(),
+            r.getTerm(),
+            r.getRevision(),
+            r.getWakeMs(),
+            r.getActivitiesList().stream().map(WireCodec::decode).toList(),
+            Holder.decode(r.getHolder()),
+            r.getPlacesList());
+      }
+      case DIVERGED -> {
+        WorkflowProto.Diverged d = command.getDiverged();
+        yield new Command.Diverged(
+            timeMs, d.getWorkflowId(), d.getRun(), WireCodec.decode(d.getDivergence()), d.getRequestId());
+      }
+      case FORGET -> {
+        WorkflowProto.Forget f = command.getForget();
+        yield new Command.Forget(
+            timeMs,
+            f.getEndedBeforeMs(),
+            f.getKeepAwaited(),
+            refs(f.getRunsList()),
+            refs(f.getNextList()));
+      }
+      case DELETE_RUN -> {
+        WorkflowProto.DeleteRun d = command.getDeleteRun();
+        yield new Command.Delete(timeMs, d.getWorkflowId(), d.getRun(), d.getRequestId());
+      }
+      case WAKE -> {
+        WorkflowProto.RunRef run = command.getWake().getRun();
+        yield new Command.Wake(timeMs, run.getRun(), run.getSlot());
+      }
+      case PROGRESS -> {
+        WorkflowProto.Progress p = command.getProgress();
+        yield new Command.Progress(
+            timeMs,
+            p.getRun().getRun(),
+            p.getRun().getSlot(),
+            Stored.branch(p.getBranch()),
+            p.getTerm(),
+            p.getPosition(),
+            p.getFirst(),
+            p.getValue().toByteArray());
+      }
+      case ANNOUNCE -> {
+        WorkflowProto.Announce a = command.getAnnounce();
+        yield new Command.Announce(timeMs, Stored.node(a), a.getRequestId());
+      }
+      case START_AGAIN -> {
+        WorkflowProto.StartAgain s = command.getStartAgain();
+        yield new Command.StartAgain(
+            start(timeMs, s.getStart()),
+            s.getRequestId(),
+            WireCodec.decode(s.getReuse()),
+            s.getSignal(),
+            s.getSignalValue().toByteArray(),
+            s.getStrict(),
+            s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null);
+      }
+      case RAISE -> new Command.Raise(timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
+      case CREATE_SCHEDULE ->
+          new Command.CreateSchedule(
+              timeMs,
+              Schedule.decode(command.getCreateSchedule().getSchedule()),
+              command.getCreateSchedule().getRequestId(),
+              command.getCreateSchedule().getReplace(),
+              command.getCreateSchedule().getSeen());
+      case CHANGE_SCHEDULE -> {
+        WorkflowProto.ChangeSchedule s = command.getChangeSchedule();
+        yield new Command.ChangeSchedule(
+            timeMs,
+            s.getId(),
+            s.getRequestId(),
+            action(s.getAction()),
+            s.hasNextMs() ? s.getNextMs() : Schedule.NEVER,
+            s.getTimesMsList(),
+            s.getTypeVersion(),
+            s.getSeen());
+      }
+      case SCHEDULE_DUE -> {
+        WorkflowProto.ScheduleDue d = command.getScheduleDue();
+        yield new Command.ScheduleDue(
+            timeMs,
+            d.getId(),
+            d.getDueMs(),
+            d.hasNextMs() ? d.getNextMs() : Schedule.NEVER,
+            d.getTypeVersion(),
+            d.hasPassedMs() ? d.getPassedMs() : d.getDueMs(),
+            d.getLeftOut());
+      }
+      case RETIME_SCHEDULE -> {
+        WorkflowProto.RetimeSchedule r = command.getRetimeSchedule();
+        yield new Command.RetimeSchedule(
+            timeMs, r.getId(), r.getDueMs(), r.hasNextMs() ? r.getNextMs() : Schedule.NEVER);
+      }
+      case PUT_QUEUE -> new Command.PutQueue(timeMs, QueueCodec.decode(command.getPutQueue()));
+      case CHANGE_QUEUE -> new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
+      case ASK_PLACE -> {
+        WorkflowProto.AskPlace a = command.getAskPlace();
+        yield new Command.AskPlace(
+            timeMs,
+            Holder.decode(a.getHolder()),
+            a.getNumber(),
+            QueueCodec.decode(a.getEntry()),
+            new Command.Ref(a.getRun().getRun(), a.getRun().getSlot()),
+            a.getEffect(),
+            a.getReturnedList());
+      }
+      case RETURN_PLACE ->
+          new Command.ReturnPlace(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
+      case PASS_PLACE -> {
+        WorkflowProto.PassPlace p = command.getPassPlace();
+        Command.Ref run = new Command.Ref(p.getRun().getRun(), p.getRun().getSlot());
+        yield new Command.PassPlace(timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
+      }
+      case KEEP_PLACES -> new Command.KeepPlaces(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
+      case LOSE_PLACES ->
+          new Command.LosePlaces(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
+      case QUEUE_DUE -> new Command.QueueDue(timeMs, command.getQueueDue().getNamesList());
+      case ROSTER -> new Command.Enroll(timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
+      case KIND_NOT_SET -> throw new UnknownCommandException("a kind of command");
+    };
+  }
+
+  public static WorkflowProto.Start start(Command.Start s) {
+    WorkflowProto.Start.Builder start =
+        WorkflowProto.Start.newBuilder()
+            .setWorkflowId(s.workflowId())
+            .setType(s.type())
+            .setTypeVersion(s.version())
+            .setInput(UnsafeByteOperations.unsafeWrap(s.input()))
+            .addAllHeaders(WireCodec.encode(s.headers()))
+            .setDelayMs(s.delayMs());
+    return (s.timeoutMs() == RunInfo.Origin.NO_DEADLINE ? start : start.setTimeoutMs(s.timeoutMs())).build();
+  }
+
+  public static Command.Start start(long timeMs, WorkflowProto.Start s) {
+    return new Command.Start(
+        timeMs, s.getWorkflowId(), s.getType(), s.getTypeVersion(), s.getInput().toByteArray(),
+        s.hasTimeoutMs() ? s.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE, WireCodec.decode(s.getHeadersList()), s.getDelayMs());
+  }
+
+  private static WorkflowProto.Restart restart(Command.Restart r) {
+    WorkflowProto.Restart.Builder restart =
+        WorkflowProto.Restart.newBuilder()
+            .setWorkflowId(r.workflowId())
+            .setSource(r.source())
+            .setTypeVersion(r.version())
+            .setSentSignals(r.sent())
+            .setRequestId(r.requestId())
+            .setBy(r.by())
+            .setInput(UnsafeByteOperations.unsafeWrap(r.input()))
+            .setStartInput(UnsafeByteOperations.unsafeWrap(r.startInput()));
+    for (Command.Restart.Part part : r.parts()) {
+      restart.addParts(
+          WorkflowProto.Restart.Part.newBuilder()
+              .setBranch(Stored.branch(part.branch()))
+              .addAllOutcomes(part.outcomes())
+              .addAllTimesMs(part.timesMs()));
+    }
+    r.signals().forEach(entry -> restart.addSignals(Stored.inboxRecord(entry)));
+    return restart.build();
+  }
+
+  private static Command.Restart restart(long timeMs, WorkflowProto.Restart r) {
+    List<InboxEntry> signals = new ArrayList<>();
+    for (WorkflowProto.InboxRecord signal : r.getSignalsList()) {
+      signals.add(Stored.inbox(signals.size() + 1L, signal));
+    }
+    return new Command.Restart(
+        timeMs,
+        r.getWorkflowId(),
+        r.getSource(),
+        r.getTypeVersion(),
+        r.getPartsList().stream()
+            .map(part -> new Command.Restart.Part(Stored.branch(part.getBranch()), part.getOutcomesList(), part.getTimesMsList()))
+            .toList(),
+        signals,
+        r.getSentSignals(),
+        r.getRequestId(),
+        r.getBy(),
+        r.getInput().toByteArray(),
+        r.getStartInput().toByteArray());
+  }
+
+  private static WorkflowProto.ChangeSchedule.Action action(Command.ScheduleAction action) {
+    return switch (action) {
+      case PAUSE -> WorkflowProto.ChangeSchedule.Action.ACTION_PAUSE;
+      case RESUME -> WorkflowProto.ChangeSchedule.Action.ACTION_RESUME;
+      case DELETE -> WorkflowProto.ChangeSchedule.Action.ACTION_DELETE;
+      case BACKFILL -> WorkflowProto.ChangeSchedule.Action.ACTION_BACKFILL;
+    };
+  }
+
+  private static Command.ScheduleAction action(WorkflowProto.ChangeSchedule.Action action) {
+    return switch (action) {
+      case ACTION_PAUSE -> Command.ScheduleAction.PAUSE;
+      case ACTION_RESUME -> Command.ScheduleAction.RESUME;
+      case ACTION_DELETE -> Command.ScheduleAction.DELETE;
+      case ACTION_BACKFILL -> Command.ScheduleAction.BACKFILL;
+      case UNRECOGNIZED -> throw new UnknownCommandException("what happens to a schedule");
+    };
+  }
+
+  private static List<Command.Ref> refs(List<WorkflowProto.RunRef> runs) {
+    return runs.stream().map(run -> new Command.Ref(run.getRun(), run.getSlot())).toList();
+  }
+
+  private static WorkflowProto.RunRef ref(long run, int slot) {
+    return WorkflowProto.RunRef.newBuilder().setRun(run).setSlot(slot).build();
+  }
+}

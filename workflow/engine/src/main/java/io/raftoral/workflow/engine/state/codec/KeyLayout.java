@@ -1,0 +1,486 @@
+package io.raftoral.workflow.engine.state.codec;
+
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Holder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/**
+ * The layout of a group's keys in the state store. All numbers are big-endian.
+ *
+ * <pre>
+ * group:8 slot:2 'I' workflow id                               the run's number:8
+ * group:8 slot:2 'E' ended:8 run:8                             empty: index of finished runs
+ * group:8 slot:2 'O' run:8                                     empty: index of open runs that are awake
+ * group:8 slot:2 'R' run:8 0                                   RunInfo
+ * group:8 slot:2 'R' run:8 1                                   RunHead, excluding later plain steps
+ * group:8 slot:2 'R' run:8 2 variable's name                   VariableRef
+ * group:8 slot:2 'R' run:8 3 depth:1 (fork:4 child:4)* last:8  JournalRecord
+ * group:8 slot:2 'R' run:8 4 depth:1 (fork:4 child:4)*        BranchHead, of every branch but the main one
+ * group:8 slot:2 'R' run:8 5 sequence:8                       InboxRecord
+ * group:8 slot:2 'R' run:8 6 request id                       RequestRecord
+ * group:8 slot:2 'R' run:8 7 child's slot:2 child's run:8     empty: index of open children
+ * group:8 slot:2 'R' run:8 8 depth:1 (fork:4 child:4)*        ProgressRecord, of the branch's effect
+ * group:8 slot:2 'R' run:8 9 node's name                      Divergence, of the node's replica
+ * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
+ * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
+ * group:8 0xFFFF 'A'                                           Owners: the owner table
+ * group:8 0xFFFF 'C' schedule's id                             Schedule
+ * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
+ * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
+ * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
+ * group:8 0xFFFF 'M'                                           Meta
+ * group:8 0xFFFF 'N' node:8                                    Announce: the node's workflow types
+ * group:8 0xFFFF 'P'                                           Roster
+ * group:8 0xFFFF 'Q' queue's name                              Queue
+ * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
+ * </pre>
+ *
+ * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its slot, so a slot
+ * can move to another group as one key range. All data of a run is in one range as well. Group-wide data uses a slot
+ * that sorts after all others. Every key of a group is replicated: node-local data must not be stored here.
+ */
+public final class KeyLayout {
+  /** The number of slots. */
+  public static final int SLOTS = 4096;
+
+  private static final int GROUP_SLOT = 0xFFFF;
+  private static final int SLOT_PREFIX_BYTES = Long.BYTES + Short.BYTES;
+  private static final int RUN_PREFIX_BYTES = SLOT_PREFIX_BYTES + 1 + Long.BYTES;
+
+  private static final byte OWNERS = 'A';
+  private static final byte SCHEDULE = 'C';
+  private static final byte DUE = 'D';
+  private static final byte ENDED = 'E';
+  private static final byte ID = 'I';
+  private static final byte PLACES_OF = 'H';
+  private static final byte PLACE_ASKED = 'J';
+  private static final byte META = 'M';
+  private static final byte NODE = 'N';
+  private static final byte ROSTER = 'P';
+  private static final byte QUEUE = 'Q';
+  private static final byte OF_QUEUE = 'S';
+  private static final byte OPEN = 'O';
+  private static final byte RUN = 'R';
+  private static final byte TIMER = 'T';
+  private static final byte ASLEEP = 'Z';
+
+  // The kinds of record below a run's prefix.
+  private static final byte INFO = 0;
+  private static final byte HEAD = 1;
+  private static final byte VARIABLE = 2;
+  private static final byte JOURNAL = 3;
+  private static final byte BRANCH = 4;
+  private static final byte INBOX = 5;
+  private static final byte REQUEST = 6;
+  private static final byte CHILD = 7;
+  private static final byte PROGRESS = 8;
+  private static final byte DIVERGENCE = 9;
+
+  /** The keys in {@code [from, to)}. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Range(byte[] from, byte[] to) {}
+
+  private final long group;
+
+  /** The prefix of all of the group's keys. */
+  private final byte[] prefix;
+
+  /** Creates the layout for one group. */
+  public KeyLayout(long group) {
+    this.group = group;
+    this.prefix = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
+  }
+
+  /** Returns the slot of a workflow ID. */
+  public static int slot(String workflowId) {
+    CRC32C hash = new CRC32C();
+    hash.update(bytes(workflowId));
+    return (int) (hash.getValue() % SLOTS);
+  }
+
+  // --------------------------------------------------------------------------------------------- group keys
+
+  /** Returns the range of all of the group's keys. Its lower bound is their common prefix. */
+  public Range group() {
+    return new Range(
+        ByteBuffer.allocate(Long.BYTES).putLong(group).array(), ByteBuffer.allocate(Long.BYTES).putLong(group + 1).array());
+  }
+
+  public byte[] meta() {
+    return slotKey(GROUP_SLOT, META, 0).array();
+  }
+
+  public byte[] owners() {
+    return slotKey(GROUP_SLOT, OWNERS, 0).array();
+  }
+
+  public byte[] roster() {
+    return slotKey(GROUP_SLOT, ROSTER, 0).array();
+  }
+
+  public byte[] node(long node) {
+    return slotKey(GROUP_SLOT, NODE, Long.BYTES).putLong(node).array();
+  }
+
+  public Range nodes() {
+    return all(GROUP_SLOT, NODE);
+  }
+
+  public byte[] schedule(String id) {
+    byte[] bytes = bytes(id);
+    return slotKey(GROUP_SLOT, SCHEDULE, bytes.length).put(bytes).array();
+  }
+
+  public Range schedules() {
+    return all(GROUP_SLOT, SCHEDULE);
+  }
+
+  public byte[] queue(String name) {
+    byte[] bytes = bytes(name);
+    return slotKey(GROUP_SLOT, QUEUE, bytes.length).put(bytes).array();
+  }
+
+  public Range queues() {
+    return all(GROUP_SLOT, QUEUE);
+  }
+
+  public QueueKeys ofQueue(String name) {
+    byte[] bytes = bytes(name);
+    return new QueueKeys(slotKey(GROUP_SLOT, OF_QUEUE, 1 + bytes.length).put((byte) bytes.length).put(bytes).array());
+  }
+
+  public byte[] placesOf(Holder holder) {
+    return slotKey(GROUP_SLOT, PLACES_OF, 2 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).array();
+  }
+
+  public Range placeHolders() {
+    return all(GROUP_SLOT, PLACES_OF);
+  }
+
+  /** Extracts the process from the key of a permit holder or a permit request. */
+  public static Holder holder(byte[] key) {
+    ByteBuffer in = ByteBuffer.wrap(key, SLOT_PREFIX_BYTES + 1, 2 * Long.BYTES);
+    return new Holder(in.getLong(), in.getLong());
+  }
+
+  public byte[] placeAsked(Holder holder, long number) {
+    return slotKey(GROUP_SLOT, PLACE_ASKED, 3 * Long.BYTES)
+        .putLong(holder.node())
+        .putLong(holder.life())
+        .putLong(number)
+        .array();
+  }
+
+  /** Whether a key, or the range that starts at it, belongs to records that are stored in {@link RecordPage}s. */
+  public static boolean isPaged(byte[] key) {
+    int kind = SLOT_PREFIX_BYTES;
+    if (key.length <= kind + 1 || key[Long.BYTES] != (byte) (GROUP_SLOT >> Byte.SIZE)) {
+      return false;
+    }
+    return key[kind] == PLACE_ASKED || key[kind] == OF_QUEUE && QueueKeys.isPaged(key, kind + 2 + Byte.toUnsignedInt(key[kind + 1]));
+  }
+
+  public Range placesAskedBy(Holder holder) {
+    return new Range(placeAsked(holder, 0), placeAsked(holder, -1));
+  }
+
+  public byte[] scheduleDue(long dueMs, String id) {
+    byte[] bytes = bytes(id);
+    return slotKey(GROUP_SLOT, DUE, Long.BYTES + bytes.length).putLong(dueMs).put(bytes).array();
+  }
+
+  public Range schedulesDue() {
+    return all(GROUP_SLOT, DUE);
+  }
+
+  /** Extracts the schedule ID from a key of the due-time index. */
+  public static String scheduleDueId(byte[] key) {
+    return text(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
+  }
+
+  // -------------------------------------------------------------------------------------------- run indexes
+
+  public byte[] id(String workflowId) {
+    byte[] id = bytes(workflowId);
+    return slotKey(slot(workflowId), ID, id.length).put(id).array();
+  }
+
+  /** Returns the range of a slot's workflow IDs. */
+  public Range ids(int slot) {
+    return all(slot, ID);
+  }
+
+  public byte[] open(int slot, long run) {
+    return slotKey(slot, OPEN, Long.BYTES).putLong(run).array();
+  }
+
+  /** Returns the range of a slot's open runs that are awake. */
+  public Range open(int slot) {
+    return all(slot, OPEN);
+  }
+
+  public byte[] asleep(int slot, long wakeMs, long run) {
+    return slotKey(slot, ASLEEP, 2 * Long.BYTES).putLong(wakeMs).putLong(run).array();
+  }
+
+  /** Returns the range of a slot's sleeping runs. */
+  public Range asleep(int slot) {
+    return all(slot, ASLEEP);
+  }
+
+  /** Returns the range of a slot's sleeping runs that are due before {@code wakeMs}. */
+  public Range asleepBefore(int slot, long wakeMs) {
+    return before(slot, ASLEEP, wakeMs);
+  }
+
+  public byte[] ended(int slot, long endedMs, long run) {
+    return slotKey(slot, ENDED, 2 * Long.BYTES).putLong(endedMs).putLong(run).array();
+  }
+
+  /** Returns the range of a slot's runs that ended before {@code endedMs}. */
+  public Range endedBefore(int slot, long endedMs) {
+    return before(slot, ENDED, endedMs);
+  }
+
+  /** Extracts the slot from any key. */
+  public static int slotOf(byte[] key) {
+    return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(Long.BYTES));
+  }
+
+  /** Extracts the time from the index key of a sleeping run, a finished run or a due schedule. */
+  public static long timeMs(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
+  }
+
+  /** Extracts the run number from the index key of a sleeping or finished run. */
+  public static long timedRun(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1 + Long.BYTES);
+  }
+
+  public byte[] timer(int slot, long deadlineMs, long run, BranchPath branch, long position) {
+    byte[] path = path(branch);
+    return slotKey(slot, TIMER, Long.BYTES + Long.BYTES + path.length + Long.BYTES)
+        .putLong(deadlineMs)
+        .putLong(run)
+        .put(path)
+        .putLong(position)
+        .array();
+  }
+
+  public Range timers(int slot) {
+    return all(slot, TIMER);
+  }
+
+  // -------------------------------------------------------------------------------------------- run records
+
+  /** Returns the range of all records of a slot's runs with numbers in {@code [from, to)}. */
+  public Range runs(int slot, long from, long to) {
+    return new Range(run(slot, from), run(slot, to));
+  }
+
+  /** Returns the prefix of all of a run's keys. */
+  public byte[] run(int slot, long run) {
+    return slotKey(slot, RUN, Long.BYTES).putLong(run).array();
+  }
+
+  /** Extracts the run number from the index key of an open run, or from any key below a run's prefix. */
+  public static long runNumber(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
+  }
+
+  public byte[] info(int slot, long run) {
+    return runKey(slot, run, INFO, 0).array();
+  }
+
+  public byte[] head(int slot, long run) {
+    return runKey(slot, run, HEAD, 0).array();
+  }
+
+  public byte[] variable(int slot, long run, String name) {
+    return named(slot, run, VARIABLE, name);
+  }
+
+  public Range variables(int slot, long run) {
+    return all(slot, run, VARIABLE);
+  }
+
+  /** Extracts the variable name or the request ID from a key. */
+  public static String name(byte[] key) {
+    return text(key, RUN_PREFIX_BYTES + 1);
+  }
+
+  public byte[] branch(int slot, long run, BranchPath branch) {
+    byte[] path = path(branch);
+    return runKey(slot, run, BRANCH, path.length).put(path).array();
+  }
+
+  public Range branches(int slot, long run) {
+    return all(slot, run, BRANCH);
+  }
+
+  /** Extracts the branch from the key of its head. */
+  public static BranchPath branch(byte[] key) {
+    return BranchPath.decode(Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length));
+  }
+
+  public byte[] progress(int slot, long run, BranchPath branch) {
+    byte[] path = path(branch);
+    return runKey(slot, run, PROGRESS, path.length).put(path).array();
+  }
+
+  public byte[] divergence(int slot, long run, String node) {
+    return named(slot, run, DIVERGENCE, node);
+  }
+
+  public Range divergences(int slot, long run) {
+    return all(slot, run, DIVERGENCE);
+  }
+
+  public byte[] inbox(int slot, long run, long sequence) {
+    return runKey(slot, run, INBOX, Long.BYTES).putLong(sequence).array();
+  }
+
+  public Range inbox(int slot, long run) {
+    return all(slot, run, INBOX);
+  }
+
+  /**
+   * Returns the range of the inbox records {@code from} to {@code last}, inclusive. Keys compare as unsigned, so
+   * {@code last} may be {@code Long.MAX_VALUE}.
+   */
+  public Range inbox(int slot, long run, long from, long last) {
+    return new Range(inbox(slot, run, from), inbox(slot, run, last + 1));
+  }
+
+  /** Extracts the sequence number from the key of an inbox record. */
+  public static long inboxSequence(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(RUN_PREFIX_BYTES + 1);
+  }
+
+  public byte[] request(int slot, long run, String requestId) {
+    return named(slot, run, REQUEST, requestId);
+  }
+
+  public Range requests(int slot, long run) {
+    return all(slot, run, REQUEST);
+  }
+
+  public byte[] child(int slot, long run, RunInfo child) {
+    return runKey(slot, run, CHILD, Short.BYTES + Long.BYTES).putShort((short) child.slot()).putLong(child.run()).array();
+  }
+
+  public Range children(int slot, long run) {
+    return all(slot, run, CHILD);
+  }
+
+  /** Extracts the child's slot from the key of a child. */
+  public static int childSlot(byte[] key) {
+    return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(RUN_PREFIX_BYTES + 1));
+  }
+
+  /** Extracts the child's run number from the key of a child. */
+  public static long childRun(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(RUN_PREFIX_BYTES + 1 + Short.BYTES);
+  }
+
+  // ------------------------------------------------------------------------------------------------ journal
+
+  /** Returns the key of the journal record that ends at position {@code last}. */
+  public byte[] journal(int slot, long run, BranchPath branch, long last) {
+    byte[] path = path(branch);
+    return runKey(slot, run, JOURNAL, path.length + Long.BYTES).put(path).putLong(last).array();
+  }
+
+  /** Returns the range of a branch's records that contain position {@code from} or later ones. */
+  public Range journalFrom(int slot, long run, BranchPath branch, long from) {
+    return new Range(journal(slot, run, branch, from), journal(slot, run, branch, -1));
+  }
+
+  /**
+   * Returns the range of all branches' records from a {@linkplain #journalPlace cursor} on. An empty cursor is the
+   * start of the journal.
+   */
+  public Range journalFrom(int slot, long run, byte[] place) {
+    return new Range(
+        runKey(slot, run, JOURNAL, place.length).put(place).array(), runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
+  }
+
+  /** Returns the cursor for a position in a run's journal. */
+  public static byte[] journalPlace(BranchPath branch, long position) {
+    byte[] path = path(branch);
+    return ByteBuffer.allocate(path.length + Long.BYTES).put(path).putLong(position).array();
+  }
+
+  /** Whether a journal cursor points into this branch. */
+  public static boolean isPlaceIn(byte[] place, BranchPath branch) {
+    byte[] path = path(branch);
+    return place.length == path.length + Long.BYTES && Arrays.equals(place, 0, path.length, path, 0, path.length);
+  }
+
+  /** Extracts the branch from the key of a journal record. */
+  public static BranchPath journalBranch(byte[] key) {
+    return BranchPath.decode(Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length - Long.BYTES));
+  }
+
+  /** Extracts the last position from the key of a journal record, or the position from a cursor. */
+  public static long journalPosition(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+  }
+
+  // ------------------------------------------------------------------------------------------------ helpers
+
+  private Range all(int slot, byte kind) {
+    return new Range(start(slot, kind, 0), start(slot, (byte) (kind + 1), 0));
+  }
+
+  private Range before(int slot, byte kind, long timeMs) {
+    return new Range(start(slot, kind, 0), slotKey(slot, kind, Long.BYTES).putLong(timeMs).array());
+  }
+
+  private Range all(int slot, long run, byte part) {
+    return new Range(runKey(slot, run, part, 0).array(), runKey(slot, run, (byte) (part + 1), 0).array());
+  }
+
+  private byte[] named(int slot, long run, byte part, String name) {
+    byte[] bytes = bytes(name);
+    return runKey(slot, run, part, bytes.length).put(bytes).array();
+  }
+
+  private ByteBuffer slotKey(int slot, byte kind, int more) {
+    return ByteBuffer.wrap(start(slot, kind, more)).position(SLOT_PREFIX_BYTES + 1);
+  }
+
+  /**
+   * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer}, because scans for due
+   * work build a key for every slot.
+   */
+  private byte[] start(int slot, byte kind, int more) {
+    byte[] key = new byte[SLOT_PREFIX_BYTES + 1 + more];
+    System.arraycopy(prefix, 0, key, 0, Long.BYTES);
+    key[Long.BYTES] = (byte) (slot >>> Byte.SIZE);
+    key[Long.BYTES + 1] = (byte) slot;
+    key[SLOT_PREFIX_BYTES] = kind;
+    return key;
+  }
+
+  private ByteBuffer runKey(int slot, long run, byte part, int more) {
+    return slotKey(slot, RUN, Long.BYTES + 1 + more).putLong(run).put(part);
+  }
+
+  private static byte[] path(BranchPath branch) {
+    byte[] path = branch.encoded();
+    return ByteBuffer.allocate(1 + path.length).put((byte) branch.path().size()).put(path).array();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String text(byte[] key, int from) {
+    return new String(key, from, key.length - from, StandardCharsets.UTF_8);
+  }
+}

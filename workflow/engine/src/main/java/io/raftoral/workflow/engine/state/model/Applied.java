@@ -1,0 +1,215 @@
+package io.raftoral.workflow.engine.state.model;
+
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.queue.LiveQueue;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Result;
+import java.util.List;
+
+/**
+ * An event that reports the result of applying a command, for the local node to act on. The state is the same on every
+ * replica, but the reaction is not: only one replica has the thread that proposed the command.
+ */
+public sealed interface Applied {
+
+  /**
+   * A start created a run or found an existing one.
+   *
+   * @param waits whether the new run waits in a queue; it then needs no threads until it is woken
+   */
+  record Started(RunInfo info, boolean created, long term, boolean waits) implements Applied {
+    public Started(RunInfo info, boolean created, long term) {
+      this(info, created, term, false);
+    }
+  }
+
+  /** Outcomes were appended to a journal. {@code head} is the branch's head after them. */
+  record Advanced(RunInfo info, BranchPath branch, Author author, List<JournalEntry> entries, BranchHead head)
+      implements Applied {}
+
+  /** An intent was accepted. */
+  record IntentHeld(RunInfo info, BranchPath branch, Author author, long position) implements Applied {}
+
+  /** A checkpoint or intent was rejected and changed nothing. {@code position} is its first position. */
+  record Rejected(long run, BranchPath branch, Author author, long position, Reason reason) implements Applied {}
+
+  /** An in-flight side effect reported progress. */
+  record Reported(long run, BranchPath branch, long atMs) implements Applied {}
+
+  /** A child of an open run ended. */
+  record ChildOver(RunInfo parent, String child) implements Applied {}
+
+  /** An open run was sent a signal or a cancellation request. */
+  record Changed(RunInfo info, RunHead.Asks asks) implements Applied {}
+
+  /** A client request was applied or rejected. */
+  record Requested(String workflowId, String requestId, Reception reception) implements Applied {}
+
+  /** The owner table changed. */
+  record Owned(OwnerTable owners) implements Applied {}
+
+  /** These finished runs will probably be removed next. */
+  record Expiring(List<Command.Ref> runs) implements Applied {}
+
+  /** The runs with these numbers were removed. */
+  record Removed(List<Long> runs) implements Applied {}
+
+  /** A node announced the workflow types that it can execute. */
+  record Announced(Command.NodeTypes node) implements Applied {}
+
+  /** The group's {@link Format} was raised. */
+  record Raised(int format) implements Applied {}
+
+  /**
+   * A schedule was created, changed or deleted.
+   *
+   * @param zone its time zone; empty if it has none
+   * @param failing whether its latest runs failed
+   * @param missingQueue the name of its queue if that does not exist, otherwise empty
+   */
+  record Rescheduled(String id, String zone, boolean failing, String missingQueue) implements Applied {}
+
+  /** A queue may be able to dispatch at {@code dueMs} without any other event; {@code Long.MAX_VALUE} means never. */
+  record QueueDue(String queue, long dueMs) implements Applied {}
+
+  /**
+   * The heartbeat state of a process that holds or has requested permits.
+   *
+   * @param seenMs the time of its last heartbeat
+   * @param keptMs its heartbeat timeout; infinite if it has no permits left
+   * @param unusedMs when the permits that it may not use yet are revoked, unless a heartbeat arrives first; never if
+   *     it has none
+   */
+  record HolderSeen(Holder holder, long seenMs, long keptMs, long unusedMs) implements Applied {
+    /** How long a process retains a permit that it may not use until its next heartbeat. */
+    public static final long UNUSED_MS = 2_000;
+
+    public static HolderSeen of(Holder holder, long seenMs, long keptMs, long doubtedMs) {
+      return new HolderSeen(holder, seenMs, keptMs, doubtedMs == LiveQueue.NEVER ? LiveQueue.NEVER : doubtedMs + UNUSED_MS);
+    }
+
+    /** Returns when the process next loses permits, unless a heartbeat arrives first. */
+    public long dueMs() {
+      return unusedMs != LiveQueue.NEVER || keptMs == LiveQueue.NEVER ? unusedMs : seenMs + keptMs;
+    }
+
+    /**
+     * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could be committed
+     * without a leader, so every process gets additional time.
+     */
+    public long dueMs(long ledMs) {
+      return Math.max(dueMs(), ledMs + (unusedMs == LiveQueue.NEVER ? keptMs / 2 : UNUSED_MS));
+    }
+  }
+
+  /**
+   * A side effect's permit request was granted or rejected.
+   *
+   * @param lending whether the process may reuse the permit for other effects
+   * @param heardFromMs the permit may be used once the process has a heartbeat at or after this time
+   */
+  record PlaceGiven(Holder holder, long number, boolean given, Lending lending, long heardFromMs) implements Applied {
+    public static PlaceGiven refused(Holder holder, long number) {
+      return new PlaceGiven(holder, number, false, Lending.NOT, 0);
+    }
+  }
+
+  /** The reuse policy for a queue's cached permits changed. */
+  record LendingChanged(String queue, Lending lending) implements Applied {}
+
+  /**
+   * A process lost permits and queue positions because its heartbeat timed out.
+   *
+   * @param numbers the affected requests; empty if the group has no record of any permit of the process
+   */
+  record PlacesLost(Holder holder, List<Long> numbers) implements Applied {}
+
+  /**
+   * A run that was just {@linkplain Rested put to sleep} keeps the queue positions of these permit requests, which no
+   * longer belong to the process.
+   */
+  record TurnsKept(long run, Holder holder, List<Long> numbers) implements Applied {}
+
+  /** A run responded to an update. */
+  record Answered(RunInfo info, String requestId, Result answer) implements Applied {}
+
+  /** The result of applying a client request. */
+  enum Reception {
+    ACCEPTED,
+    /** The request is a retry of one that was already applied. */
+    KNOWN,
+    /** The request ID was already used for a different request. */
+    REUSED,
+    /** No run has this workflow ID. */
+    NO_RUN,
+    /** The run ended or was sent a signal after the command was prepared. */
+    MOVED_ON,
+    NO_SCHEDULE,
+    /** A different schedule has this ID. */
+    SCHEDULE_TAKEN,
+    /** The schedule was changed or deleted, or started a run, after the caller read it. */
+    SCHEDULE_CHANGED,
+    TOO_MANY_SCHEDULES,
+    /** A restart or a new start has replaced the target run. */
+    REPLACED,
+    /** The run has ended. */
+    ENDED,
+    /** The run cannot be deleted, because it has not finished. */
+    STILL_OPEN,
+    /** The run cannot be deleted, because its parent is open. */
+    AWAITED,
+    /** The run cannot be deleted, because the latest run of its ID finds its children through it. */
+    HOLDS_CHILDREN,
+    /** The run's inbox is full. */
+    FULL,
+    NO_QUEUE,
+    /** The queue named by a start or a schedule does not exist. */
+    QUEUE_GONE,
+    /** The queue was created, changed or deleted after the caller read it. */
+    QUEUE_CHANGED,
+    TOO_MANY_QUEUES,
+    /** The queue has reached its limit of waiting runs. */
+    QUEUE_FULL,
+    /** The queue is draining and accepts no new runs. */
+    QUEUE_DRAINS,
+    /** The queue cannot be deleted, because runs are waiting in it. */
+    QUEUE_HOLDS_RUNS,
+    /** Another waiting run has the same deduplication key. */
+    DUPLICATE
+  }
+
+  /**
+   * A run ended. If a checkpoint ended it, this event follows that {@link Advanced}.
+   *
+   * @param term the term of the entry that ended the run
+   * @param tookMs how long the run was open, on the group's clock
+   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
+   */
+  record Ended(RunInfo info, RunStatus status, Result result, long term, long tookMs, String release) implements Applied {}
+
+  /** A run went to sleep: it needs no threads until {@code wakeMs} or until a command changes it. */
+  record Rested(RunInfo info, long wakeMs) implements Applied {}
+
+  /** A sleeping run was woken and needs threads again. Precedes the event that woke it. */
+  record Woken(RunInfo info, RunHead head) implements Applied {}
+
+  /** Why a checkpoint or intent was rejected. */
+  enum Reason {
+    /** The command was computed in a term other than its entry's, or by a process that no longer owns the run. */
+    FENCE,
+    /** The command does not continue the journal. */
+    CHAIN,
+    /** Another incarnation holds the intent. */
+    INTENT_HELD,
+    /** The run has ended, does not exist, or is still waiting in a queue. */
+    NOT_OPEN,
+    /** An outcome receives a signal that is not in the inbox. */
+    NO_SIGNAL,
+    /** The command has no outcomes, or has a final outcome in the wrong position or branch. */
+    MALFORMED
+  }
+}

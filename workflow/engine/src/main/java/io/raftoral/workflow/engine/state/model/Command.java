@@ -1,0 +1,402 @@
+package io.raftoral.workflow.engine.state.model;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.Roster;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunDivergence;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A command that is replicated through the Raft log and executed by the {@code Applier}. */
+public sealed interface Command {
+  /** A run number that matches the current run of the workflow ID. */
+  long ANY_RUN = 0;
+
+  /** The proposer's wall-clock time. */
+  long timeMs();
+
+  /**
+   * Starts a run, unless the workflow ID already has one.
+   *
+   * @param delayMs the delay before the workflow code starts; 0 before format 3
+   */
+  record Start(
+      long timeMs,
+      String workflowId,
+      String type,
+      int version,
+      byte[] input,
+      long timeoutMs,
+      Map<String, String> headers,
+      long delayMs)
+      implements Command {
+    /** Creates a start without a delay. */
+    public Start(
+        long timeMs, String workflowId, String type, int version, byte[] input, long timeoutMs, Map<String, String> headers) {
+      this(timeMs, workflowId, type, version, input, timeoutMs, headers, 0);
+    }
+
+    /** Creates a start without a delay, a timeout or headers. */
+    public Start(long timeMs, String workflowId, String type, int version, byte[] input) {
+      this(timeMs, workflowId, type, version, input, RunInfo.Origin.NO_DEADLINE, Map.of());
+    }
+  }
+
+  /**
+   * Starts a run with options: an ID reuse policy that may replace a finished run, an initial signal, and a queue.
+   *
+   * @param requestId deduplicates retries
+   * @param signal the signal's name; empty for none
+   * @param value the signal's value as JSON; must not be modified
+   * @param strict see {@link Signal}
+   * @param queue the queue in which the run waits; null if it starts immediately, and always before format 3
+   */
+  record StartAgain(
+      Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue)
+      implements Command {
+    /** Creates a start without a queue, with a signal that is not strict. */
+    public StartAgain(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
+      this(start, requestId, reuse, signal, value, false, null);
+    }
+
+    @Override
+    public long timeMs() {
+      return start.timeMs();
+    }
+  }
+
+  /**
+   * Delivers a signal or an update to the current run of a workflow ID.
+   *
+   * @param requestId deduplicates retries
+   * @param value JSON; must not be modified
+   * @param update whether a client waits for the run's response
+   * @param run the target run, or {@link #ANY_RUN}; the command has no effect if a restart or a new start has replaced
+   *     that run
+   * @param strict whether the run ignores a value with a field that its type does not declare
+   * @param by the requester; empty if it is not to be recorded
+   */
+  record Signal(
+      long timeMs,
+      String workflowId,
+      String requestId,
+      String name,
+      byte[] value,
+      boolean update,
+      long run,
+      boolean strict,
+      String by)
+      implements Command {
+    /** Creates a signal for the current run of the ID. */
+    public Signal(long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update) {
+      this(timeMs, workflowId, requestId, name, value, update, ANY_RUN, false, "");
+    }
+  }
+
+  /**
+   * Requests the cancellation of a run, or terminates it.
+   *
+   * @param run the target run; see {@link Signal}
+   */
+  record Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate, long run, String by)
+      implements Command {
+    /** Creates a request for the current run of the ID. */
+    public Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
+      this(timeMs, workflowId, requestId, reason, terminate, ANY_RUN, "");
+    }
+  }
+
+  /**
+   * Times out a run that has passed its deadline. If {@code undo} is set, the run is cancelled instead, so that it can
+   * compensate.
+   *
+   * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run may have started
+   *     work that needs compensation. 0 in older formats
+   */
+  record Expire(long timeMs, long run, int slot, boolean undo, long epoch) implements Command {}
+
+  /**
+   * Assigns slots to processes.
+   *
+   * @param from the table version on which the change is based; slots that have changed since then keep their owners
+   * @param types the types that get dedicated slots, if they have none yet
+   * @param marked replaces {@link OwnerTable#marked}; null leaves it unchanged. Needs format 4
+   */
+  record AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types, @Nullable BitSet marked)
+      implements Command {
+    /** Creates a command that leaves the marked slots unchanged. */
+    public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types) {
+      this(timeMs, from, parts, types, null);
+    }
+
+    /** Returns a command that only replaces the marked slots. */
+    public static AssignSlots marking(long timeMs, BitSet marked) {
+      return new AssignSlots(timeMs, 0, List.of(), List.of(), marked);
+    }
+
+    /** Creates a command that only assigns slots. */
+    public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts) {
+      this(timeMs, from, parts, List.of());
+    }
+
+    /**
+     * The slots that are assigned to one process.
+     *
+     * @param slots empty means all slots; must not be modified
+     */
+    public record Part(BitSet slots, Holder to) {}
+  }
+
+  /**
+   * Appends outcomes at consecutive positions of a branch's journal.
+   *
+   * @param base the last position that the thread read from the applied journal
+   * @param first the position of the first outcome
+   * @param outcomes the encoded outcomes, at least one
+   */
+  record Checkpoint(
+      long timeMs, long run, int slot, BranchPath branch, Author author, long base, long first, List<ByteString> outcomes)
+      implements Command {}
+
+  /**
+   * Puts a run to sleep because all of its branches are in long waits. No node needs threads for it until a command
+   * changes or wakes it.
+   *
+   * @param term the epoch under which the run was seen waiting
+   * @param revision the run's revision at that time; the run stays awake if it has changed since
+   * @param wakeMs when to wake the run; {@link RunHead#NEVER} if it is not waiting for a time
+   * @param activities what the branches are waiting for, truncated if there are many; empty in format 1
+   * @param holder the process that saw the run waiting
+   * @param places the numbers of that process's permit requests for the run's effects; the run stays awake unless all
+   *     are still pending
+   */
+  record Rest(
+      long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities, Holder holder, List<Long> places)
+      implements Command {
+    /** Creates the command for a run without pending permit requests. */
+    public Rest(long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities) {
+      this(timeMs, run, slot, term, revision, wakeMs, activities, Holder.NOBODY, List.of());
+    }
+}
+
+  /**
+   * Removes finished runs with all their data, which frees their workflow IDs.
+   *
+   * @param endedBeforeMs only runs that ended before this time on the group's clock are removed
+   * @param keepAwaited whether to keep children of open parents; false in logs of older releases
+   * @param runs a bounded batch, so that the command is applied quickly
+   * @param next the likely next batch, which nodes prefetch so that the applier does not wait for the disk
+   */
+  record Forget(long timeMs, long endedBeforeMs, boolean keepAwaited, List<Ref> runs, List<Ref> next)
+      implements Command {}
+
+  /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
+  record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
+
+  /** Replaces the roster, if {@code roster} has the revision that follows the current one. */
+  record Enroll(long timeMs, Roster roster) implements Command {}
+
+  /** The number and slot of a run, which together locate its records in the store. */
+  record Ref(long run, int slot) {}
+
+  /** Wakes a sleeping run, so that it gets threads again. */
+  record Wake(long timeMs, long run, int slot) implements Command {}
+
+  /**
+   * Restarts a workflow from a journal position, as a new run with the same ID.
+   *
+   * @param source the number of the source run; the command has no effect if that is no longer the latest run
+   * @param version the type version of the new run
+   * @param parts the journal prefixes to copy, the main branch first
+   * @param signals the signals that the source run received after that position or has not received yet
+   * @param sent the source run's signal count when it was read, or {@link #OVER}; the command has no effect if this
+   *     has changed
+   * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
+   * @param startInput the same for the ID's first input, if the source run continues another run
+   */
+  record Restart(
+      long timeMs,
+      String workflowId,
+      long source,
+      int version,
+      List<Part> parts,
+      List<InboxEntry> signals,
+      long sent,
+      String requestId,
+      String by,
+      byte[] input,
+      byte[] startInput)
+      implements Command {
+    /** Creates a restart that records no requester and keeps the inputs. */
+    public Restart(
+        long timeMs,
+        String workflowId,
+        long source,
+        int version,
+        List<Part> parts,
+        List<InboxEntry> signals,
+        long sent,
+        String requestId) {
+      this(timeMs, workflowId, source, version, parts, signals, sent, requestId, "", Outcome.Reencrypted.UNCHANGED, Outcome.Reencrypted.UNCHANGED);
+    }
+
+    /** The signal count of a source run that had ended, and so accepts no more signals. */
+    public static final long OVER = -1;
+
+    /** A prefix of a branch's journal, as encoded outcomes. */
+    public record Part(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
+      /** Creates a prefix whose outcomes get the time of the restart. */
+      public Part(BranchPath branch, List<ByteString> outcomes) {
+        this(branch, outcomes, List.of());
+      }
+    }
+  }
+
+  /**
+   * Records the progress of an in-flight side effect.
+   *
+   * @param term the epoch under which the effect runs
+   * @param position the position of the current attempt
+   * @param first the position of the first attempt
+   * @param json must not be modified
+   */
+  record Progress(long timeMs, long run, int slot, BranchPath branch, long term, long position, long first, byte[] json)
+      implements Command {}
+
+  /** Records that a node's replica of a run diverged from the journal. The run may be open or finished. */
+  record Diverged(long timeMs, String workflowId, long run, RunDivergence divergence, String requestId) implements Command {}
+
+  /** Announces the workflow types that a node can execute. */
+  record Announce(long timeMs, NodeTypes node, String requestId) implements Command {}
+
+  /**
+   * The workflow types that a node has announced.
+   *
+   * @param node the node's ID in the group
+   * @param types sorted by name and version
+   */
+  record NodeTypes(long node, String name, List<TypeVersion> types) {
+    /** Copies the list. */
+    public NodeTypes {
+      types = List.copyOf(types);
+    }
+
+    /** Returns the newest {@link Format} that the node supports. */
+    public int format() {
+      return types.stream()
+          .filter(type -> type.type().equals(Format.TYPE))
+          .mapToInt(TypeVersion::version)
+          .max()
+          .orElse(Format.FIRST);
+    }
+  }
+
+  /**
+   * Raises the group's {@link Format}, after which the log and the state may use its features. Never lowers it.
+   *
+   * @param clusterId becomes the cluster's ID, unless it already has one
+   */
+  record Raise(long timeMs, int format, String clusterId) implements Command {}
+
+  /**
+   * Creates or replaces a schedule.
+   *
+   * @param replace whether to replace an existing schedule with this ID; false before format 3
+   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
+   */
+  record CreateSchedule(long timeMs, Schedule schedule, String requestId, boolean replace, String seen) implements Command {
+    /** Creates a command that does not replace an existing schedule. */
+    public CreateSchedule(long timeMs, Schedule schedule, String requestId) {
+      this(timeMs, schedule, requestId, false, "");
+    }
+  }
+
+  /**
+   * Pauses, resumes, deletes or backfills a schedule.
+   *
+   * @param nextMs the next due time of a resumed schedule; {@link Schedule#NEVER} if there is none
+   * @param timesMs the times to backfill
+   * @param version the type version to start; 0 leaves it unchanged
+   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
+   */
+  record ChangeSchedule(
+      long timeMs, String id, String requestId, ScheduleAction action, long nextMs, List<Long> timesMs, int version, String seen)
+      implements Command {}
+
+  /** The operation of a {@link ChangeSchedule}. */
+  enum ScheduleAction {
+    PAUSE,
+    RESUME,
+    DELETE,
+    BACKFILL
+  }
+
+  /**
+   * Fires a schedule that is due.
+   *
+   * @param nextMs the next due time; {@link Schedule#NEVER} if there is none
+   * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further times were missed
+   *     beyond the catch-up window
+   * @param leftOut the number of those further missed times
+   */
+  record ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long leftOut)
+      implements Command {
+    /** Creates the command for a schedule without further missed times. */
+    public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
+      this(timeMs, id, dueMs, nextMs, version, dueMs, 0);
+    }
+  }
+
+  /**
+   * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time zone have changed.
+   */
+  record RetimeSchedule(long timeMs, String id, long dueMs, long nextMs) implements Command {}
+
+  /** Creates a queue or replaces its limits. */
+  record PutQueue(long timeMs, Request.PutQueue wanted) implements Command {}
+
+  /** Applies an operator's action to an existing queue. */
+  record ChangeQueue(long timeMs, Request.ChangeQueue wanted) implements Command {}
+
+  /** Advances the clock for queues that may now be able to dispatch. */
+  record QueueDue(long timeMs, List<String> names) implements Command {}
+
+  /**
+   * Requests a queue permit for a side effect that a process is about to run.
+   *
+   * @param number the process's sequence number for the request
+   * @param returned the permits to {@linkplain ReturnPlace release} first
+   */
+  record AskPlace(long timeMs, Holder holder, long number, QueueEntry entry, Ref run, String effect, List<Long> returned) implements Command {}
+
+  /** Releases the permits of side effects that have returned or will not run. */
+  record ReturnPlace(long timeMs, Holder holder, List<Long> numbers) implements Command {}
+
+  /**
+   * Records which side effect last used a cached permit that a process passes between its effects. Also applies to a
+   * pending permit request.
+   *
+   * @param passes how often the permit has been passed on since it was granted
+   */
+  record PassPlace(long timeMs, Holder holder, long number, Ref run, String effect, long passes) implements Command {}
+
+  /** The heartbeat of a process that holds permits. */
+  record KeepPlaces(long timeMs, Holder holder) implements Command {}
+
+  /** Revokes the permits of processes whose heartbeats have timed out. */
+  record LosePlaces(long timeMs, List<Holder> holders) implements Command {}
+
+  /** Records that an at-most-once effect is about to run. */
+  record Intent(long timeMs, long run, int slot, BranchPath branch, Author author, long base, long position) implements Command {}
+}

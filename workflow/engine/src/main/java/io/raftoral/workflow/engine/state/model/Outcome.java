@@ -1,0 +1,484 @@
+package io.raftoral.workflow.engine.state.model;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.wire.QueueCodec;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The content of one journal position: the kind of durable operation, its name and its result. */
+public sealed interface Outcome {
+
+  /**
+   * Identifies the incarnation that computed an outcome.
+   *
+   * @param epoch the epoch of the run's slot, or the leader's term if there is no owner table; at least 1
+   * @param incarnation the run's incarnation on that node, which changes when its threads are rebuilt. Only one
+   *     process executes a run in each epoch, so the pair is unique within the run
+   */
+  record Author(long epoch, long incarnation) {
+    @Override
+    public String toString() {
+      return epoch + "." + incarnation;
+    }
+  }
+
+  /**
+   * A recorded position of a branch's journal.
+   *
+   * @param position starts at 1
+   * @param author the incarnation that computed the outcome
+   * @param timeMs the group's clock when the outcome was applied
+   * @param bytes the size of the encoded outcome
+   */
+  record JournalEntry(long position, Author author, long timeMs, Outcome outcome, int bytes) {}
+
+  /**
+   * A signal or update that a run has not received yet.
+   *
+   * @param sequence its number in the run's inbox, starting at 1
+   * @param requestId the ID of the client's request
+   * @param value JSON; must not be modified
+   * @param update whether a client waits for the run's response
+   * @param strict whether the run ignores a value with a field that its type does not declare
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update, boolean strict) {
+    /** Creates an entry that is not strict. */
+    public InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update) {
+      this(sequence, requestId, name, value, update, false);
+    }
+  }
+
+  /**
+   * The parameters with which a child workflow is started.
+   *
+   * @param input JSON; must not be modified
+   * @param timeoutMs the run timeout, or {@link RunInfo.Origin#NO_DEADLINE}
+   * @param queue the queue in which the child waits; null if it starts immediately
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record ChildStart(
+      String workflowId, String type, int version, byte[] input, long timeoutMs, ParentClosePolicy onParentClose, @Nullable QueueEntry queue) {}
+
+  /** A replicated variable was assigned. A failure means that the value was rejected. */
+  record Assigned(String variable, Result result) implements Outcome {}
+
+  /**
+   * One attempt of a side effect finished.
+   *
+   * @param arguments the {@linkplain ArgumentPrints#prints fingerprints} of its arguments;
+   *     {@link ArgumentPrints#UNKNOWN} if they were not recorded
+   * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records them. Replicas do not
+   *     compare it
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported, sorted by name
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record EffectDone(String name, int attempt, Result result, byte[] arguments, byte[] input, Map<String, Long> counts) implements Outcome {
+    /** Marks an input that was not recorded. */
+    public static final byte[] NO_INPUT = {};
+
+    /** Creates an attempt without recorded arguments. */
+    public EffectDone(String name, int attempt, Result result) {
+      this(name, attempt, result, ArgumentPrints.UNKNOWN, NO_INPUT, Map.of());
+    }
+  }
+
+  /** A value was computed and recorded, so that replay does not compute it again. */
+  record Computed(String name, Result result) implements Outcome {}
+
+  /** A timer was set. */
+  record TimerSet(long durationMs, long deadlineMs) implements Outcome {}
+
+  /** The timer that was set at the previous position fired. */
+  record TimerFired(long atMs) implements Outcome {}
+
+  /** The clock was read. */
+  record TimeRead(long timeMs) implements Outcome {}
+
+  /** A random UUID was generated. */
+  record UuidDrawn(UUID uuid) implements Outcome {}
+
+  /** The journal is full. This operation was rejected, as is every later one except the end of the run. */
+  record LimitReached(String message) implements Outcome {}
+
+  /**
+   * Replacements for stored values that a run hands to its continuation: the same values, encrypted with the current key. Needs format 4.
+   *
+   * @param startInput replaces {@link RunInfo#startInput}, unless it is {@link #UNCHANGED}
+   * @param signals values of pending signals by their inbox numbers, in ascending order
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Reencrypted(byte[] startInput, Map<Long, byte[]> signals) {
+    /** In place of a value that keeps its bytes. No stored value is empty. */
+    public static final byte[] UNCHANGED = {};
+
+    /** Replaces nothing. */
+    public static final Reencrypted NONE = new Reencrypted(UNCHANGED, Map.of());
+
+    /** Returns these replacements, or {@link #NONE} if there are none. */
+    public static Reencrypted of(byte[] startInput, Map<Long, byte[]> signals) {
+      return startInput.length == 0 && signals.isEmpty() ? NONE : new Reencrypted(startInput, signals);
+    }
+
+    private WorkflowProto.Ended.Builder message() {
+      WorkflowProto.Ended.Builder out = WorkflowProto.Ended.newBuilder().setStartInput(UnsafeByteOperations.unsafeWrap(startInput));
+      signals.forEach((sequence, value) ->
+          out.addSignals(WorkflowProto.Ended.SignalValue.newBuilder().setSequence(sequence).setValue(UnsafeByteOperations.unsafeWrap(value))));
+      return out;
+    }
+
+    private static Reencrypted decode(WorkflowProto.Ended in) {
+      Map<Long, byte[]> signals = new TreeMap<>();
+      in.getSignalsList().forEach(signal -> signals.put(signal.getSequence(), signal.getValue().toByteArray()));
+      return of(in.getStartInput().toByteArray(), signals);
+    }
+  }
+
+  /**
+   * The run ended. This is always the last position of the main branch.
+   *
+   * @param nextVersion for continue-as-new, the type version of the next run
+   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
+   * @param handsOnChildren for continue-as-new, whether the next run inherits the children
+   * @param counts for continue-as-new, the effect counters of this run and its predecessors
+   * @param reencrypted for continue-as-new, the inherited values that were encrypted with a new key
+   */
+  record Ended(
+      RunStatus status, Result result, int nextVersion, String release, boolean handsOnChildren, Map<String, Long> counts, Reencrypted reencrypted)
+      implements Outcome {
+    /** The {@code nextVersion} that keeps the run's current version. */
+    public static final int SAME_VERSION = 0;
+
+    /** The reason that is recorded when a run times out. */
+    public static final String LATE = "the run took longer than it was allowed to";
+
+    /** Creates an end without a release or continue-as-new options. */
+    public Ended(RunStatus status, Result result) {
+      this(status, result, SAME_VERSION, "", false, Map.of(), Reencrypted.NONE);
+    }
+
+    /** Returns the end of a run that continues as new with this input. */
+    public static Ended continued(byte[] input, boolean handsOnChildren) {
+      return new Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(input), SAME_VERSION, "", handsOnChildren, Map.of(), Reencrypted.NONE);
+    }
+
+    /** Returns the end of a run whose code returned or threw. */
+    public static Ended of(Result result) {
+      return new Ended(result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED, result);
+    }
+  }
+
+  /**
+   * A signal or update was taken from the inbox.
+   *
+   * @param unreadable why the run could not decode the signal and therefore ignored it; empty if it was decoded
+   */
+  record Received(InboxEntry entry, String unreadable) implements Outcome {
+    /** Creates the outcome for a signal that was decoded. */
+    public Received(InboxEntry entry) {
+      this(entry, "");
+    }
+  }
+
+  /** The workflow code checked for a signal and found none. */
+  record NothingReceived(String signal) implements Outcome {}
+
+  /** The run responded to an update. */
+  record Answered(String requestId, Result result) implements Outcome {}
+
+  /** The branch observed a cancellation request. */
+  record Cancelled(String reason) implements Outcome {}
+
+  /** The condition under which forked branches are joined. */
+  enum Join {
+    /** When all have ended, or one has failed. */
+    ALL,
+    /** When one has succeeded, or all have failed. */
+    ANY,
+    /** When one has ended. */
+    RACE
+  }
+
+  /** Branches were forked. */
+  record Forked(Join join, int children) implements Outcome {}
+
+  /**
+   * The branches forked at the previous position were joined. {@code decidedBy} is the index of the branch that
+   * determined the result, or negative if all of them did.
+   */
+  record Joined(int decidedBy) implements Outcome {}
+
+  /** A branch ended; this is its last outcome. Only its thread has the return value. */
+  record BranchEnded(Result result) implements Outcome {}
+
+  /** A child was started, unless its workflow ID was in use. */
+  record ChildStarted(ChildStart start) implements Outcome {}
+
+  /** A child ended. */
+  record ChildEnded(String workflowId, Result result, RunStatus status) implements Outcome {
+    /** A child that completed or failed, as its result says. Formats before the fourth record nothing else. */
+    public ChildEnded(String workflowId, Result result) {
+      this(workflowId, result, result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED);
+    }
+
+    private WorkflowProto.ChildEnded.Builder message() {
+      WorkflowProto.ChildEnded.Builder out = WorkflowProto.ChildEnded.newBuilder().setWorkflowId(workflowId).setResult(Result.encode(result));
+      return status == RunStatus.COMPLETED || status == RunStatus.FAILED ? out : out.setStatus(Stored.status(status));
+    }
+
+    private static ChildEnded of(WorkflowProto.ChildEnded in) {
+      Result result = Result.decode(in.getResult());
+      return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, Stored.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
+    }
+  }
+
+  /** A version marker: the version of a code change that the run uses from this position on. */
+  record VersionMarked(String changeId, int version) implements Outcome {}
+
+  /** Returns the display name of this kind of outcome. */
+  default String kind() {
+    return switch (this) {
+      case Assigned a -> "assign";
+      case EffectDone e -> "effect";
+      case Computed c -> "compute";
+      case TimerSet t -> "timer-set";
+      case TimerFired t -> "timer-fired";
+      case TimeRead t -> "now";
+      case UuidDrawn u -> "uuid";
+      case LimitReached l -> "limit";
+      case Ended e -> e.status().name().toLowerCase(Locale.ROOT).replace('_', '-');
+      case Received r -> r.entry().update() ? "update" : "signal";
+      case NothingReceived n -> "no-signal";
+      case Answered a -> "answer";
+      case Cancelled c -> "cancel";
+      case Forked f -> "fork-" + f.join().name().toLowerCase(Locale.ROOT);
+      case Joined j -> "join";
+      case BranchEnded b -> "branch-end";
+      case ChildStarted c -> "child-start";
+      case ChildEnded c -> "child-end";
+      case VersionMarked v -> "version";
+    };
+  }
+
+  /** Returns the name of the variable, effect, computation, signal, child or change; empty for other outcomes. */
+  default String name() {
+    return switch (this) {
+      case Assigned a -> a.variable();
+      case EffectDone e -> e.name();
+      case Computed c -> c.name();
+      case Received r -> r.entry().name();
+      case NothingReceived n -> n.signal();
+      case ChildStarted c -> c.start().workflowId();
+      case ChildEnded c -> c.workflowId();
+      case VersionMarked v -> v.changeId();
+      case TimerSet _, TimerFired _, TimeRead _, UuidDrawn _, LimitReached _, Ended _, Answered _, Cancelled _, Forked _,
+          Joined _, BranchEnded _ -> "";
+    };
+  }
+
+  /** Encodes the outcome for commands and the store. */
+  default byte[] encode() {
+    byte[] ofStep = StepCodec.encode(this);
+    return ofStep != null ? ofStep : message().toByteArray();
+  }
+
+  private WorkflowProto.Outcome message() {
+    WorkflowProto.Outcome.Builder builder = WorkflowProto.Outcome.newBuilder();
+    switch (this) {
+      case Assigned a ->
+          builder.setAssigned(
+              WorkflowProto.Assigned.newBuilder().setVariable(a.variable()).setResult(Result.encode(a.result())));
+      case EffectDone e ->
+          builder.setEffect(
+              WorkflowProto.EffectDone.newBuilder()
+                  .setName(e.name())
+                  .setAttempt(e.attempt())
+                  .setResult(Result.encode(e.result()))
+                  .setArguments(UnsafeByteOperations.unsafeWrap(e.arguments()))
+                  .setInput(UnsafeByteOperations.unsafeWrap(e.input()))
+                  .addAllCounts(Stored.counts(e.counts())));
+      case Computed c ->
+          builder.setComputed(WorkflowProto.Computed.newBuilder().setName(c.name()).setResult(Result.encode(c.result())));
+      case TimerSet t ->
+          builder.setTimerSet(
+              WorkflowProto.TimerSet.newBuilder().setDurationMs(t.durationMs()).setDeadlineMs(t.deadlineMs()));
+      case TimerFired t -> builder.setTimerFired(WorkflowProto.TimerFired.newBuilder().setAtMs(t.atMs()));
+      case TimeRead t -> builder.setTimeRead(WorkflowProto.TimeRead.newBuilder().setTimeMs(t.timeMs()));
+      case UuidDrawn u ->
+          builder.setUuidDrawn(
+              WorkflowProto.UuidDrawn.newBuilder()
+                  .setMost(u.uuid().getMostSignificantBits())
+                  .setLeast(u.uuid().getLeastSignificantBits()));
+      case LimitReached l ->
+          builder.setLimitReached(WorkflowProto.LimitReached.newBuilder().setMessage(l.message()));
+      case Ended e ->
+          builder.setEnded(
+              e.reencrypted().message()
+                  .setStatus(Stored.status(e.status()))
+                  .setResult(Result.encode(e.result()))
+                  .setNextVersion(e.nextVersion())
+                  .setRelease(e.release())
+                  .setHandsOnChildren(e.handsOnChildren())
+                  .addAllCounts(Stored.counts(e.counts())));
+      case Received r ->
+          builder.setReceived(
+              WorkflowProto.Received.newBuilder()
+                  .setSequence(r.entry().sequence())
+                  .setName(r.entry().name())
+                  .setValue(UnsafeByteOperations.unsafeWrap(r.entry().value()))
+                  .setRequestId(r.entry().requestId())
+                  .setUpdate(r.entry().update())
+                  .setStrict(r.entry().strict())
+                  .setUnreadable(r.unreadable()));
+      case NothingReceived n ->
+          builder.setNothingReceived(WorkflowProto.NothingReceived.newBuilder().setName(n.signal()));
+      case Answered a ->
+          builder.setAnswered(
+              WorkflowProto.Answered.newBuilder().setRequestId(a.requestId()).setResult(Result.encode(a.result())));
+      case Cancelled c -> builder.setCancelled(WorkflowProto.Cancelled.newBuilder().setReason(c.reason()));
+      case Forked f ->
+          builder.setForked(WorkflowProto.Forked.newBuilder().setJoin(join(f.join())).setChildren(f.children()));
+      case Joined j -> {
+        WorkflowProto.Joined.Builder joined = WorkflowProto.Joined.newBuilder();
+        builder.setJoined(j.decidedBy() < 0 ? joined : joined.setDecidedBy(j.decidedBy()));
+      }
+      case BranchEnded b ->
+          builder.setBranchEnded(WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
+      case ChildStarted c -> builder.setChildStarted(child(c.start()));
+      case ChildEnded c -> builder.setChildEnded(c.message());
+      case VersionMarked v ->
+          builder.setVersionMarked(
+              WorkflowProto.VersionMarked.newBuilder().setChangeId(v.changeId()).setVersion(v.version()));
+    }
+    return builder.build();
+  }
+
+  /** Decodes the result of {@link #encode}. */
+  static Outcome decode(ByteString bytes) {
+    Outcome ofStep = StepCodec.outcome(bytes);
+    return ofStep != null ? ofStep : parse(bytes);
+  }
+
+  private static Outcome parse(ByteString bytes) {
+    WorkflowProto.Outcome outcome;
+    try {
+      outcome = Stored.parse(WorkflowProto.Outcome.parser(), bytes);
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new UnknownCommandException("an outcome that cannot be read (" + malformed.getMessage() + ")");
+    }
+    return switch (outcome.getKindCase()) {
+      case ASSIGNED -> {
+        WorkflowProto.Assigned a = outcome.getAssigned();
+        yield new Assigned(a.getVariable(), Result.decode(a.getResult()));
+      }
+      case EFFECT -> {
+        WorkflowProto.EffectDone e = outcome.getEffect();
+        yield new EffectDone(
+            e.getName(),
+            e.getAttempt(),
+            Result.decode(e.getResult()),
+            e.getArguments().isEmpty() ? ArgumentPrints.UNKNOWN : e.getArguments().toByteArray(),
+            e.getInput().isEmpty() ? EffectDone.NO_INPUT : e.getInput().toByteArray(),
+            Stored.counts(e.getCountsList()));
+      }
+      case COMPUTED -> {
+        WorkflowProto.Computed c = outcome.getComputed();
+        yield new Computed(c.getName(), Result.decode(c.getResult()));
+      }
+      case TIMER_SET -> {
+        WorkflowProto.TimerSet t = outcome.getTimerSet();
+        yield new TimerSet(t.getDurationMs(), t.getDeadlineMs());
+      }
+      case TIMER_FIRED -> new TimerFired(outcome.getTimerFired().getAtMs());
+      case TIME_READ -> new TimeRead(outcome.getTimeRead().getTimeMs());
+      case UUID_DRAWN -> {
+        WorkflowProto.UuidDrawn u = outcome.getUuidDrawn();
+        yield new UuidDrawn(new UUID(u.getMost(), u.getLeast()));
+      }
+      case LIMIT_REACHED -> new LimitReached(outcome.getLimitReached().getMessage());
+      case ENDED -> {
+        RunStatus status = Stored.status(outcome.getEnded().getStatus());
+        Result result = Result.decode(outcome.getEnded().getResult());
+        yield new Ended(
+            status.ended() ? status : Ended.of(result).status(),
+            result,
+            outcome.getEnded().getNextVersion(),
+            outcome.getEnded().getRelease(),
+            outcome.getEnded().getHandsOnChildren(),
+            Stored.counts(outcome.getEnded().getCountsList()),
+            Reencrypted.decode(outcome.getEnded()));
+      }
+      case RECEIVED -> {
+        WorkflowProto.Received r = outcome.getReceived();
+        yield new Received(
+            new InboxEntry(
+                r.getSequence(), r.getRequestId(), r.getName(), r.getValue().toByteArray(), r.getUpdate(), r.getStrict()),
+            r.getUnreadable());
+      }
+      case NOTHING_RECEIVED -> new NothingReceived(outcome.getNothingReceived().getName());
+      case ANSWERED ->
+          new Answered(outcome.getAnswered().getRequestId(), Result.decode(outcome.getAnswered().getResult()));
+      case CANCELLED -> new Cancelled(outcome.getCancelled().getReason());
+      case FORKED -> new Forked(join(outcome.getForked().getJoin()), outcome.getForked().getChildren());
+      case JOINED -> new Joined(outcome.getJoined().hasDecidedBy() ? outcome.getJoined().getDecidedBy() : -1);
+      case BRANCH_ENDED -> new BranchEnded(Result.decode(outcome.getBranchEnded().getResult()));
+      case CHILD_STARTED -> new ChildStarted(child(outcome.getChildStarted()));
+      case CHILD_ENDED -> ChildEnded.of(outcome.getChildEnded());
+      case VERSION_MARKED ->
+          new VersionMarked(outcome.getVersionMarked().getChangeId(), outcome.getVersionMarked().getVersion());
+      case KIND_NOT_SET -> throw new UnknownCommandException("a kind of outcome");
+    };
+  }
+
+  private static WorkflowProto.ChildStarted child(ChildStart c) {
+    Command.Start start =
+        new Command.Start(0, c.workflowId(), c.type(), c.version(), c.input(), c.timeoutMs(), Map.of());
+    WorkflowProto.ChildStarted.Builder builder =
+        WorkflowProto.ChildStarted.newBuilder().setStart(CommandCodec.start(start)).setOnParentClose(Stored.onParentClose(c.onParentClose()));
+    return c.queue() == null ? builder.build() : builder.setQueue(QueueCodec.encode(c.queue())).build();
+  }
+
+  private static ChildStart child(WorkflowProto.ChildStarted c) {
+    Command.Start start = CommandCodec.start(0, c.getStart());
+    return new ChildStart(
+        start.workflowId(),
+        start.type(),
+        start.version(),
+        start.input(),
+        start.timeoutMs(),
+        Stored.onParentClose(c.getOnParentClose()),
+        c.hasQueue() ? QueueCodec.decode(c.getQueue()) : null);
+  }
+
+  private static WorkflowProto.Join join(Join join) {
+    return switch (join) {
+      case ALL -> WorkflowProto.Join.JOIN_ALL;
+      case ANY -> WorkflowProto.Join.JOIN_ANY;
+      case RACE -> WorkflowProto.Join.JOIN_RACE;
+    };
+  }
+
+  private static Join join(WorkflowProto.Join join) {
+    return switch (join) {
+      case JOIN_ALL -> Join.ALL;
+      case JOIN_ANY -> Join.ANY;
+      case JOIN_RACE -> Join.RACE;
+      case UNRECOGNIZED -> throw new UnknownCommandException("a way to join branches");
+    };
+  }
+}

@@ -1,0 +1,287 @@
+package io.raftoral.workflow.engine.state.model;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The immutable table that maps each slot to its owner and epoch. The epoch is the version of the table that assigned
+ * the slot to that owner. A process's outcomes are accepted only under the slot's current epoch (rule <b>Fence</b>).
+ *
+ * <p>A slot belongs to a process, not to a node (rule <b>One life</b>). A restarted node owns nothing, and commands
+ * from its previous process generation can be distinguished from its own.
+ *
+ * <p>A type that not every node can execute has dedicated slots, which are assigned only to nodes that can. They are
+ * numbered after the slots of workflow IDs and follow the same rules. A run keeps the slot in which it started
+ * ({@link RunInfo#ownerSlot}).
+ *
+ * <p>The version increases with every change and is at least the term of the entry that made the change. Versions can
+ * therefore serve as fencing tokens, even in a group that used the leader's term as its token before it had a table.
+ */
+public final class OwnerTable {
+  /** The absence of a table: the leader executes all workflows. */
+  public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
+
+  /** The number of slots for workflow IDs. */
+  public static final int SLOTS = KeyLayout.SLOTS;
+
+  /** The number of dedicated slots of a type that not every node can execute. */
+  public static final int SLOTS_OF_TYPE = 16;
+
+  /** The maximum number of type versions with dedicated slots. Dedicated slots are never released. */
+  public static final int MAX_TYPES = 256;
+
+  private final long version;
+
+  // Indexed by slot; empty if there is no table. Never modified.
+  private final Holder[] holders;
+  private final long[] epochs;
+
+  /** The types with dedicated slots, in slot order. */
+  private final List<TypeVersion> types;
+
+  /** Never modified. */
+  private final BitSet marked;
+
+  /** The slots of each process. Precomputed, because the leader needs them for every lease that it grants. */
+  private final Map<Holder, BitSet> slots = new LinkedHashMap<>();
+
+  private OwnerTable(long version, Holder[] holders, long[] epochs, List<TypeVersion> types, BitSet marked) {
+    this.version = version;
+    this.marked = marked;
+    this.types = types;
+    this.holders = holders;
+    this.epochs = epochs;
+    for (int slot = 0; slot < holders.length; slot++) {
+      slots.computeIfAbsent(holders[slot], any -> new BitSet(holders.length)).set(slot);
+    }
+  }
+
+  /** Whether the table is in effect, so that workflows have owners. */
+  public boolean inForce() {
+    return version > 0;
+  }
+
+  /** Returns the version, which increases with every change of owners or types; 0 if there is no table. */
+  public long version() {
+    return version;
+  }
+
+  /** The slots in which an owner may rely on a grace period for long-running effects. */
+  public BitSet marked() {
+    return (BitSet) marked.clone();
+  }
+
+  /** Returns the table with exactly these slots {@link #marked}. Its version is the same, because no owner changes. */
+  public OwnerTable withMarked(BitSet slots) {
+    return inForce() ? new OwnerTable(version, holders, epochs, types, slots.get(0, holders.length)) : this;
+  }
+
+  /** Returns the types that have dedicated slots. */
+  public List<TypeVersion> types() {
+    return types;
+  }
+
+  /** Returns a type's dedicated slots; empty if it has none. */
+  public BitSet slots(TypeVersion type) {
+    BitSet slots = new BitSet(holders.length);
+    int place = types.indexOf(type);
+    if (place >= 0) {
+      slots.set(SLOTS + place * SLOTS_OF_TYPE, SLOTS + (place + 1) * SLOTS_OF_TYPE);
+    }
+    return slots;
+  }
+
+  /** Returns how many of a type's dedicated slots a process owns. */
+  public int share(TypeVersion type, Holder holder) {
+    BitSet own = slots(type);
+    return (int) own.stream().filter(slot -> holders[slot].equals(holder)).count();
+  }
+
+  /** Returns the type to which a slot is dedicated; null if it is a slot for workflow IDs. */
+  public @Nullable TypeVersion type(int slot) {
+    return slot < SLOTS || slot >= holders.length ? null : types.get((slot - SLOTS) / SLOTS_OF_TYPE);
+  }
+
+  /** Returns the slot that determines the owner of a run that starts now. */
+  public int slot(String workflowId, String type, int version) {
+    int slot = KeyLayout.slot(workflowId);
+    int place = types.isEmpty() ? -1 : types.indexOf(new TypeVersion(type, version));
+    return place < 0 ? slot : SLOTS + place * SLOTS_OF_TYPE + slot % SLOTS_OF_TYPE;
+  }
+
+  /**
+   * Returns a slot's owner; {@link Holder#NOBODY} if no suitable node is up, and null if there is no table. A slot
+   * that exists only in a later table has no owner: a reader of the state may find a run in it before this node has
+   * been notified of that table.
+   */
+  public @Nullable Holder holder(int slot) {
+    return !inForce() ? null : slot < holders.length ? holders[slot] : Holder.NOBODY;
+  }
+
+  /** Returns the table version that assigned the slot to its current {@link #holder}. */
+  public long epoch(int slot) {
+    return epochs[slot];
+  }
+
+  /** Returns all processes that own slots. */
+  public Set<Holder> holders() {
+    return Collections.unmodifiableSet(slots.keySet());
+  }
+
+  /** Returns the slots of a process, including dedicated slots. */
+  public BitSet slots(Holder holder) {
+    BitSet own = slots.get(holder);
+    return own == null ? new BitSet(holders.length) : (BitSet) own.clone();
+  }
+
+  /** Returns the number of workflow ID slots of each process that owns any. */
+  public Map<Holder, Integer> shares() {
+    Map<Holder, Integer> shares = new LinkedHashMap<>();
+    slots.forEach(
+        (holder, own) -> {
+          int ofIds = own.get(0, SLOTS).cardinality();
+          if (ofIds > 0) {
+            shares.put(holder, ofIds);
+          }
+        });
+    return shares;
+  }
+
+  /**
+   * Returns the table with these assignments applied.
+   *
+   * @param parts the assignments; those for the first table must cover every slot
+   * @param from the version on which the change is based; slots that have changed since then keep their owners
+   * @param term the term of the entry that contains the change
+   * @return this table if nothing changes
+   */
+  public OwnerTable assigned(List<Command.AssignSlots.Part> parts, long from, long term) {
+    long next = Math.max(version + 1, term);
+    Holder[] changedHolders = inForce() ? holders.clone() : new Holder[SLOTS];
+    long[] changedEpochs = inForce() ? epochs.clone() : new long[SLOTS];
+    boolean changed = false;
+    for (Command.AssignSlots.Part part : parts) {
+      for (int slot = 0; slot < changedHolders.length; slot++) {
+        if ((part.slots().isEmpty() || part.slots().get(slot))
+            && changedEpochs[slot] <= from
+            && !part.to().equals(changedHolders[slot])) {
+          changedHolders[slot] = part.to();
+          changedEpochs[slot] = next;
+          changed = true;
+        }
+      }
+    }
+    boolean whole = inForce() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
+    return changed && whole ? new OwnerTable(next, changedHolders, changedEpochs, types, marked) : this;
+  }
+
+  /**
+   * Returns the table with dedicated slots for these types, up to {@link #MAX_TYPES}. The new slots have no owner.
+   *
+   * @param term the term of the entry that contains the change
+   * @return this table if nothing changes
+   */
+  public OwnerTable withTypes(List<TypeVersion> more, long term) {
+    List<TypeVersion> all = new ArrayList<>(types);
+    for (TypeVersion type : more) {
+      if (!all.contains(type) && all.size() < MAX_TYPES) {
+        all.add(type);
+      }
+    }
+    if (!inForce() || all.size() == types.size()) {
+      return this;
+    }
+    long next = Math.max(version + 1, term);
+    int length = SLOTS + all.size() * SLOTS_OF_TYPE;
+    Holder[] changedHolders = Arrays.copyOf(holders, length);
+    long[] changedEpochs = Arrays.copyOf(epochs, length);
+    Arrays.fill(changedHolders, holders.length, length, Holder.NOBODY);
+    Arrays.fill(changedEpochs, epochs.length, length, next);
+    return new OwnerTable(next, changedHolders, changedEpochs, List.copyOf(all), marked);
+  }
+
+  /**
+   * Returns the table for a cluster that is restored from a backup. The version skips {@code gap}, so that its fencing
+   * tokens exceed any that the old cluster may have issued after the backup.
+   */
+  public OwnerTable founding(long gap) {
+    return inForce() ? new OwnerTable(version + gap, holders, epochs, types, new BitSet()) : this;
+  }
+
+  // ------------------------------------------------------------------------------------------ serialization
+
+  public WorkflowProto.Owners encode() {
+    List<Holder> distinct = new ArrayList<>(holders());
+    WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
+    distinct.forEach(holder -> out.addHolders(holder.encode()));
+    types.forEach(type -> out.addTypes(Stored.type(type)));
+    out.setMarked(ByteString.copyFrom(marked.toByteArray()));
+    int from = 0;
+    while (from < holders.length) {
+      int to = from + 1;
+      while (to < holders.length && holders[to].equals(holders[from]) && epochs[to] == epochs[from]) {
+        to++;
+      }
+      out.addSpans(
+          WorkflowProto.Owners.Span.newBuilder()
+              .setSlots(to - from)
+              .setHolder(distinct.indexOf(holders[from]))
+              .setEpoch(epochs[from]));
+      from = to;
+    }
+    return out.build();
+  }
+
+  public static OwnerTable decode(WorkflowProto.Owners in) {
+    List<TypeVersion> types = in.getTypesList().stream().map(Stored::type).toList();
+    int slots = SLOTS + types.size() * SLOTS_OF_TYPE;
+    Holder[] holders = new Holder[slots];
+    long[] epochs = new long[slots];
+    List<Holder> distinct = in.getHoldersList().stream().map(Holder::decode).toList();
+    int from = 0;
+    for (WorkflowProto.Owners.Span span : in.getSpansList()) {
+      int to = Math.addExact(from, span.getSlots());
+      Arrays.fill(holders, from, to, distinct.get(span.getHolder()));
+      Arrays.fill(epochs, from, to, span.getEpoch());
+      from = to;
+    }
+    if (from != slots) {
+      throw new IllegalStateException("the table of owners names " + from + " of " + slots + " slots; the state is damaged");
+    }
+    return new OwnerTable(in.getVersion(), holders, epochs, types, BitSet.valueOf(in.getMarked().toByteArray()));
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof OwnerTable that
+        && version == that.version
+        && types.equals(that.types)
+        && marked.equals(that.marked)
+        && Arrays.equals(holders, that.holders)
+        && Arrays.equals(epochs, that.epochs);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(version, Arrays.hashCode(epochs));
+  }
+
+  @Override
+  public String toString() {
+    return "owners " + version + " " + shares();
+  }
+}

@@ -1,0 +1,108 @@
+package io.raftoral.workflow.engine.state.model;
+
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The mutable part of a run's record: its status and journal position.
+ *
+ * @param endedMs the group's clock when the run ended; 0 while it is open
+ * @param checkpoints the number of recorded positions in all branches
+ * @param main the head of the main branch; other branches have separate records
+ * @param revision the number of changes applied to the run
+ * @param wakeMs when to wake the run if it is sleeping, otherwise {@link #AWAKE}
+ * @param asks its signal counts and cancellation state
+ * @param activities what the branches of a sleeping run are waiting for, truncated if there are many; empty in format
+ *     1
+ * @param release the release of the service whose code ended the run; empty while it is open, if no code ended it, and
+ *     before format 3
+ * @param turns the numbers of the queue positions that its side effects have {@linkplain KeptTurns kept} since it went
+ *     to sleep
+ */
+public record RunHead(
+    RunStatus status,
+    long endedMs,
+    long checkpoints,
+    BranchHead main,
+    long revision,
+    long wakeMs,
+    Asks asks,
+    List<RunActivity> activities,
+    String release,
+    List<Long> turns) {
+  /** The {@code wakeMs} of a run that is not sleeping. */
+  public static final long AWAKE = -1;
+
+  /** The {@code wakeMs} of a sleeping run that is not waiting for a time. */
+  public static final long NEVER = Long.MAX_VALUE;
+
+  /** The head of a newly started run. */
+  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Asks.NONE, List.of(), "", List.of());
+
+  /**
+   * The state of the external requests to a run: signals, cancellation and timeout.
+   *
+   * @param signals the number of signals sent, which is also the sequence number of the last one
+   * @param pending the number of signals that the run has not received yet
+   * @param cancelReason the reason for cancellation; null if none was requested
+   * @param cancelHeard whether the main branch has observed the cancellation
+   * @param timedOut whether the run has passed its deadline and was given extra time to compensate
+   */
+  public record Asks(
+      long signals, long pending, @Nullable String cancelReason, boolean cancelHeard, boolean timedOut) {
+    public static final Asks NONE = new Asks(0, 0, null, false, false);
+
+    public Asks added() {
+      return new Asks(signals + 1, pending + 1, cancelReason, cancelHeard, timedOut);
+    }
+
+    public Asks received() {
+      return new Asks(signals, pending - 1, cancelReason, cancelHeard, timedOut);
+    }
+
+    public Asks cancel(String reason) {
+      return new Asks(signals, pending, cancelReason == null ? reason : cancelReason, cancelHeard, timedOut);
+    }
+
+    public Asks heard() {
+      return new Asks(signals, pending, cancelReason, true, timedOut);
+    }
+
+    public Asks late() {
+      return new Asks(signals, pending, cancelReason, cancelHeard, true);
+    }
+
+    /** Returns the reason of a cancellation that the workflow code has not observed yet, or null. */
+    public @Nullable String unheardCancel() {
+      return cancelHeard ? null : cancelReason;
+    }
+  }
+
+  /** Whether the run is sleeping, so that no node has threads for it. */
+  public boolean asleep() {
+    return wakeMs != AWAKE;
+  }
+
+  /**
+   * The journal position of one branch of an open run.
+   *
+   * @param next the next empty position, starting at 1
+   * @param lastAuthor the author of the last outcome; null if there is none
+   * @param intent the holder of the intent for the next position; null if there is none
+   * @param timerDeadlineMs the deadline of the timer that the last outcome set; negative if it set none
+   */
+  public record BranchHead(long next, @Nullable Author lastAuthor, @Nullable Author intent, long timerDeadlineMs) {
+    public static final long NO_TIMER = -1;
+
+    /** The head of a branch without outcomes. */
+    public static final BranchHead EMPTY = new BranchHead(1, null, null, NO_TIMER);
+
+    /** Returns a copy with the intent if {@code position} is the next one, otherwise this head. */
+    public BranchHead withIntent(Author author, long position) {
+      return position == next ? new BranchHead(next, lastAuthor, author, timerDeadlineMs) : this;
+    }
+  }
+}

@@ -1,0 +1,289 @@
+package io.raftoral.workflow.engine.state.model;
+
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Format;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The immutable part of a run's record.
+ *
+ * @param run the run's number, unique in the group
+ * @param slot the slot of its workflow ID
+ * @param input JSON; must not be modified
+ * @param origin how the run was started, and its deadline
+ * @param format the group's {@link Format} when the run started, which determines how it encodes values
+ * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot} unless the type had
+ *     dedicated slots
+ * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput without it},
+ *     otherwise {@link #COMPLETE}
+ */
+public record RunInfo(
+    long run,
+    int slot,
+    String workflowId,
+    String type,
+    int version,
+    byte[] input,
+    long startedMs,
+    Origin origin,
+    int format,
+    int ownerSlot,
+    int omittedInputBytes) {
+  private static final int COMPLETE = -1;
+
+  /** Inputs up to this size stay in memory with their runs; reading them again would cost more than they take. */
+  private static final int MAX_RETAINED_INPUT_BYTES = 512;
+
+  private static final byte[] OMITTED = new byte[0];
+
+  /** The maximum length of a workflow ID in UTF-8 bytes. */
+  public static final int MAX_ID_BYTES = 256;
+
+  /**
+   * How a run was started, and what it inherited from earlier runs.
+   *
+   * @param deadlineMs when the run times out, on the group's clock; {@link #NO_DEADLINE} if it never does
+   * @param parent the number of the parent run; {@link #NOBODY} if it has none
+   * @param parentSlot the parent's slot
+   * @param onParentClose what happens to the run when its parent ends
+   * @param previous the run that this one continues; {@link #NOBODY} if there is none
+   * @param schedule the ID of the schedule that started the run; empty if none did
+   * @param restartOf the run from whose journal this one was restarted; {@link #NOBODY} if there is none
+   * @param startInput the input of the first run in the chain if this run continues another, otherwise null
+   * @param headers propagated to everything that the run starts
+   * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is none
+   * @param family the earlier run under whose number this run's children are stored, because it inherited that run's
+   *     children; {@link #NOBODY} if it inherited none
+   * @param queued the run's queue entry; null if it was not started in a queue
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs that this one
+   *     continues
+   * @param timeoutMs the original timeout, for restarts; {@link #NO_DEADLINE} if there is none, and before format 4
+   */
+  public record Origin(
+      long deadlineMs,
+      long parent,
+      int parentSlot,
+      ParentClosePolicy onParentClose,
+      long previous,
+      String schedule,
+      long restartOf,
+      byte @Nullable [] startInput,
+      Map<String, String> headers,
+      long delayMs,
+      long family,
+      @Nullable Queued queued,
+      Map<String, Long> counts,
+      long timeoutMs) {
+    /** The deadline or timeout of a run that never times out. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+    /** A run number that refers to no run. */
+    public static final long NOBODY = 0;
+
+    /** The origin of a run that a client started without a timeout. */
+    public static final Origin CLIENT = new Origin(NO_DEADLINE, NOBODY, 0, ParentClosePolicy.ABANDON, NOBODY, "", NOBODY, null, Map.of(), 0, NOBODY, null, Map.of(), NO_DEADLINE);
+
+    /** Returns a copy with another deadline. */
+    public Origin withDeadlineMs(long changed) {
+      return new Origin(changed, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    public Origin withTimeoutMs(long changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, changed);
+    }
+
+    /** Returns the origin of the run that continues {@code run}, which has this origin. */
+    public Origin continuing(RunInfo run) {
+      return new Origin(
+          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NOBODY, queued, counts, timeoutMs);
+    }
+
+    /** Returns a copy for a run that this schedule started. */
+    public Origin withSchedule(String changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, changed, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    /** Returns a copy for a run that was restarted from this earlier run. */
+    public Origin withRestartOf(long changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, changed, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    /** Returns a copy that inherits the children of another run. */
+    public Origin withFamily(long changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, changed, queued, counts, timeoutMs);
+    }
+
+    public Origin withDelayMs(long changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, changed, family, queued, counts, timeoutMs);
+    }
+
+    public Origin withQueued(@Nullable Queued changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, changed, counts, timeoutMs);
+    }
+
+    public Origin withCounts(Map<String, Long> changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed, timeoutMs);
+    }
+
+    /** Returns a copy with a re-encrypted first input, unless that is {@link Outcome.Reencrypted#UNCHANGED}. */
+    public Origin withReencryptedStartInput(byte[] changed) {
+      return changed.length == 0
+          ? this
+          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, changed, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    private Origin withoutStartInput() {
+      return startInput == null
+          ? this
+          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts, timeoutMs);
+    }
+
+    public Origin withHeaders(Map<String, String> changed) {
+      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts, timeoutMs);
+    }
+  }
+
+  /**
+   * The queue entry with which a run was started.
+   *
+   * @param ticket its sequence number in the queue, in start order
+   * @param timeoutMs the run timeout, counted from dispatch; {@link Origin#NO_DEADLINE} if there is none
+   */
+  public record Queued(QueueEntry entry, long ticket, long timeoutMs) {}
+
+  /** Creates a record that includes the input. */
+  public RunInfo(
+      long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs, Origin origin, int format, int ownerSlot) {
+    this(run, slot, workflowId, type, version, input, startedMs, origin, format, ownerSlot, COMPLETE);
+  }
+
+  /** Creates the record of a run that a client started in format 1. */
+  public RunInfo(long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs) {
+    this(run, slot, workflowId, type, version, input, startedMs, Origin.CLIENT, Format.FIRST, slot);
+  }
+
+  /** Returns a copy with a deadline. The timeout of a queued run starts when it is dispatched. */
+  public RunInfo withDeadlineMs(long deadlineMs) {
+    return new RunInfo(run, slot, workflowId, type, version, input, startedMs, origin.withDeadlineMs(deadlineMs), format, ownerSlot, omittedInputBytes);
+  }
+
+  /**
+   * Returns a copy without {@link #input} and {@link #startInput} if they are large, otherwise this. Everything that keeps many runs in
+   * memory keeps them in this form, and reads the store when it needs an input.
+   */
+  public RunInfo withoutLargeInput() {
+    if (retainedInputBytes() <= MAX_RETAINED_INPUT_BYTES) {
+      return this;
+    }
+    return new RunInfo(run, slot, workflowId, type, version, OMITTED, startedMs, origin.withoutStartInput(), format, ownerSlot, input.length);
+  }
+
+  /** Whether {@link #input} and {@link #startInput} may be called. */
+  public boolean hasInput() {
+    return omittedInputBytes == COMPLETE;
+  }
+
+  /** The input as JSON; must not be changed. Throws if this copy {@linkplain #hasInput lacks it}. */
+  @Override
+  public byte[] input() {
+    if (!hasInput()) {
+      throw new IllegalStateException("the input of " + this + " is not in memory, and has to be read from the store");
+    }
+    return input;
+  }
+
+  /** The size of the input, whether this copy has it or not. */
+  public int inputBytes() {
+    return hasInput() ? input.length : omittedInputBytes;
+  }
+
+  /** The size of the inputs that this copy has. */
+  public int retainedInputBytes() {
+    byte[] first = origin.startInput();
+    return input.length + (first == null ? 0 : first.length);
+  }
+
+  /** Returns the run number under which this run's children are stored. */
+  public long family() {
+    return origin.family == Origin.NOBODY ? run : origin.family;
+  }
+
+  /** Whether {@code child} was started by the run from which this one was restarted. */
+  public boolean repeats(RunInfo child) {
+    long before = origin.restartOf;
+    long parent = child.origin.parent;
+    if (before == Origin.NOBODY || parent == Origin.NOBODY) {
+      return false;
+    }
+    // A family has the children of several runs. Run numbers increase, so they show which run started a child.
+    return origin.family == Origin.NOBODY
+        ? parent == before
+        : parent == origin.family && origin.previous == before && child.run > before && child.run < run;
+  }
+
+  /** Returns the input of the first run in this chain of continuations; must not be modified. */
+  public byte[] startInput() {
+    byte[] first = origin.startInput();
+    return first == null ? input() : first;
+  }
+
+  /** Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run. */
+  public Optional<Instant> dueTime() {
+    String before = idOf(origin.schedule(), "");
+    return origin.schedule().isEmpty() || !workflowId.startsWith(before)
+        ? Optional.empty()
+        : Optional.of(Instant.parse(workflowId.substring(before.length())));
+  }
+
+  /** Returns the workflow ID of the run that a schedule starts for a due time. */
+  public static String idOf(String schedule, Object time) {
+    return schedule + "@" + time;
+  }
+
+  /** Compares a start request's type and input with this run's, as far as is possible without encryption keys. */
+  public Envelopes.Comparison compareStart(String otherType, byte[] otherInput) {
+    return type.equals(otherType) ? Envelopes.compare(startInput(), otherInput) : Envelopes.Comparison.DIFFERENT;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof RunInfo that && run == that.run && workflowId.equals(that.workflowId);
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(run);
+  }
+
+  @Override
+  public String toString() {
+    return workflowId + " (run " + run + ", " + type + "/" + version + ")";
+  }
+
+  /**
+   * Rejects a workflow ID that is empty, too long or not valid Unicode.
+   *
+   * @throws RefusedException with code {@code BAD_REQUEST}
+   */
+  public static void checkId(String id) {
+    int bytes = id.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes == 0 || bytes > MAX_ID_BYTES) {
+      throw refused("a workflow id has 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
+    }
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(id)) {
+      // UTF-8 encoding would replace the surrogate with a question mark, and so store a different ID.
+      throw refused("a workflow id is text, but \"" + id + "\" holds half of a surrogate pair");
+    }
+  }
+
+  private static RefusedException refused(String message) {
+    return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
+  }
+}

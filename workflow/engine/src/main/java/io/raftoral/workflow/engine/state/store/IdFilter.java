@@ -1,0 +1,146 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A probabilistic filter that rules out most absent workflow IDs without reading the store. Every node does this
+ * lookup for every start, and an absent key is the most expensive to look up, because every table of the store must be
+ * checked.
+ *
+ * <p>Each slot has a sorted array of 16-bit hashes, which takes two bytes of heap per ID. False positives are possible
+ * but false negatives are not, so the filter changes no result and may differ between nodes. A slot is loaded from the
+ * store only once its failed lookups have cost about as much as loading it, so nothing is read at startup.
+ *
+ * <p>{@link #mayHave} is thread-safe. The other methods are confined to the thread that holds the {@code Applier}.
+ */
+public final class IdFilter {
+  /** A slot with more IDs is not filtered. This caps the filter at eight million IDs and 16 MiB. */
+  static final int MAX_IDS_OF_SLOT = 2_048;
+
+  /** One lookup of an absent ID costs about as much as scanning this many IDs. */
+  private static final int IDS_FOR_A_MISS = 16;
+
+  /** Null for a slot that is not loaded. The arrays are copy-on-write. */
+  private final AtomicReferenceArray<short @Nullable []> hashes = new AtomicReferenceArray<>(KeyLayout.SLOTS);
+
+  /** For a loaded slot, the IDs removed since it was loaded. For any other, the IDs added since it was unloaded. */
+  private final short[] changes = new short[KeyLayout.SLOTS];
+
+  /** The slots to load after the current batch is written. */
+  private final BitSet wanted = new BitSet();
+
+  /** False if the store certainly lacks the {@linkplain KeyLayout#id key of an id}. */
+  boolean mayHave(byte[] key) {
+    short[] known = hashes.get(KeyLayout.slotOf(key));
+    return known == null || Arrays.binarySearch(known, hash(key)) >= 0;
+  }
+
+  /**
+   * Adds the key of an ID. Must be called before the key is written.
+   *
+   * @param runs the number of stored runs, which approximates the number of IDs
+   */
+  void add(byte[] key, long runs) {
+    int slot = KeyLayout.slotOf(key);
+    short[] known = hashes.get(slot);
+    if (known == null) {
+      long expected = runs / KeyLayout.SLOTS;
+      if (expected < MAX_IDS_OF_SLOT && ++changes[slot] > expected / IDS_FOR_A_MISS) {
+        wanted.set(slot);
+      }
+      return;
+    }
+    short hash = hash(key);
+    int at = -Arrays.binarySearch(known, hash) - 1;
+    if (at < 0) {
+      return;
+    }
+    if (known.length == MAX_IDS_OF_SLOT) {
+      giveUp(slot);
+      return;
+    }
+    short[] more = new short[known.length + 1];
+    System.arraycopy(known, 0, more, 0, at);
+    more[at] = hash;
+    System.arraycopy(known, at, more, at + 1, known.length - at);
+    hashes.set(slot, more);
+  }
+
+  /**
+   * Records that an ID is being deleted. Another ID may share its hash, so the hash stays until the slot is reloaded.
+   */
+  void remove(byte[] key) {
+    int slot = KeyLayout.slotOf(key);
+    short[] known = hashes.get(slot);
+    if (known != null && ++changes[slot] > IDS_FOR_A_MISS + known.length / 2) {
+      wanted.set(slot);
+    }
+  }
+
+  /** Loads the slots for which that now pays off. The store must contain all additions and removals so far. */
+  void written(KeyLayout keys, StateStore store) {
+    for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
+      read(slot, keys.ids(slot), store);
+    }
+    wanted.clear();
+  }
+
+  private void read(int slot, KeyLayout.Range ids, StateStore store) {
+    short[][] found = {new short[IDS_FOR_A_MISS]};
+    int[] count = {0};
+    store.scan(
+        ids.from(),
+        ids.to(),
+        (key, value) -> {
+          if (count[0] == found[0].length) {
+            found[0] = Arrays.copyOf(found[0], 2 * count[0]);
+          }
+          found[0][count[0]++] = hash(key);
+          return count[0] <= MAX_IDS_OF_SLOT;
+        });
+    if (count[0] > MAX_IDS_OF_SLOT) {
+      giveUp(slot);
+      return;
+    }
+    short[] known = Arrays.copyOf(found[0], count[0]);
+    Arrays.sort(known);
+    hashes.set(slot, known);
+    changes[slot] = 0;
+  }
+
+  /**
+   * Unloads a slot that has too many IDs. It is retried after as many additions again, since some IDs may be gone by
+   * then.
+   */
+  private void giveUp(int slot) {
+    hashes.set(slot, null);
+    changes[slot] = -MAX_IDS_OF_SLOT;
+  }
+
+  /** Marks every slot as loaded and empty. The store must contain no IDs. */
+  void empty() {
+    short[] none = {};
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+      hashes.set(slot, none);
+    }
+  }
+
+  /** Unloads every slot, before the store's state is replaced. */
+  public void clear() {
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+      hashes.set(slot, null);
+    }
+    Arrays.fill(changes, (short) 0);
+    wanted.clear();
+  }
+
+  /** Fibonacci hashing: takes the upper bits of a product with the golden ratio, which depend on all input bits. */
+  private static short hash(byte[] key) {
+    return (short) (Arrays.hashCode(key) * 0x9E37_79B9 >>> Short.SIZE);
+  }
+}

@@ -1,0 +1,323 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Result;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. */
+public final class OpenRun {
+  private static final long NOWHERE = -2;
+  private static final long BASE_BYTES = 512;
+  private static final long BRANCH_BYTES = 160;
+  private static final long HEADER_BYTES = 256;
+  private static final long VARIABLE_BYTES = 128;
+
+  /** Lacks a large input once the run is stored. Replaced when a queued run is dispatched and gets its deadline. */
+  public RunInfo info;
+
+  /**
+   * Whether {@link StateWriter} has listed the run to be written. The next flag does the same for reporting its
+   * revision.
+   */
+  boolean isUnwritten;
+
+  boolean isRevised;
+
+  private BranchHead main;
+
+  /** All branches but the main one. Most runs have none, so this and the maps below are allocated lazily. */
+  private Map<BranchPath, BranchHead> branches;
+
+  private RunStatus status;
+  private long endedMs;
+  private String release = "";
+  private long checkpoints;
+  private long revision;
+  private long wakeMs = RunHead.AWAKE;
+
+  /** The wake time under which the run is currently indexed in the store, or {@link #NOWHERE} if it is not indexed. */
+  private long indexedMs = NOWHERE;
+
+  private RunHead.Asks asks = RunHead.Asks.NONE;
+
+  /** What the run is waiting for while it sleeps. */
+  private List<RunActivity> activities = List.of();
+
+  private List<Long> turns = List.of();
+
+  /** Whether something other than a step has changed the head, so that it must be written. */
+  private boolean headChanged;
+
+  /** The head just before the steps that follow its last change in this batch, or null if there are no such steps. */
+  private @Nullable RunHead beforeSteps;
+
+  /**
+   * False if the run certainly has no children. This avoids a scan that costs more than a typical run does in total.
+   */
+  private boolean mayHaveChildren;
+
+  /** When each variable was assigned first, see {@link #order}. */
+  private Map<String, Long> firstAssigned;
+
+  /** Variables assigned since the last {@link #write}, with the location of their last assignment. */
+  private Map<String, Place> dirtyVariables = Map.of();
+
+  /** Branches changed since the last {@link #write}. */
+  private Map<BranchPath, BranchHead> dirtyBranches = Map.of();
+
+  private long bytes;
+
+  /** A position in a branch's journal. */
+  private record Place(BranchPath branch, long position) {}
+
+  /** Creates the state of a new run. */
+  OpenRun(RunInfo info) {
+    this.info = info;
+    main = BranchHead.EMPTY;
+    branches = Map.of();
+    status = RunStatus.RUNNING;
+    headChanged = true;
+    firstAssigned = Map.of();
+  }
+
+  /** Restores the state of a stored run. */
+  OpenRun(RunInfo info, RunHead head, Map<BranchPath, BranchHead> branches, Map<String, Long> firstAssigned) {
+    this.info = info;
+    this.firstAssigned = firstAssigned.isEmpty() ? Map.of() : new HashMap<>(firstAssigned);
+    main = head.main();
+    this.branches = branches.isEmpty() ? Map.of() : new TreeMap<>(branches);
+    status = head.status();
+    endedMs = head.endedMs();
+    release = head.release();
+    checkpoints = head.checkpoints();
+    revision = head.revision();
+    wakeMs = head.wakeMs();
+    indexedMs = wakeMs;
+    asks = head.asks();
+    activities = head.activities();
+    turns = head.turns();
+    mayHaveChildren = checkpoints > 0;
+  }
+
+  public boolean ended() {
+    return status.ended();
+  }
+
+  public BranchHead branch(BranchPath branch) {
+    return branch.equals(BranchPath.MAIN) ? main : branches.getOrDefault(branch, BranchHead.EMPTY);
+  }
+
+  /** Whether the branch exists. The main branch always does; others exist once they are forked. */
+  public boolean knows(BranchPath branch) {
+    return branch.equals(BranchPath.MAIN) || branches.containsKey(branch);
+  }
+
+  public void branch(BranchPath branch, BranchHead head) {
+    if (branch.equals(BranchPath.MAIN)) {
+      main = head;
+    } else {
+      if (branches.isEmpty()) {
+        branches = new TreeMap<>();
+      }
+      if (dirtyBranches.isEmpty()) {
+        dirtyBranches = new TreeMap<>();
+      }
+      branches.put(branch, head);
+      dirtyBranches.put(branch, head);
+    }
+  }
+
+  /** The number of changes that have been applied to the run. */
+  public long revision() {
+    return revision;
+  }
+
+  /** Records a change other than a step. */
+  void touched() {
+    revision++;
+    headChanges();
+  }
+
+  /**
+   * Records a step. The head is not rewritten: readers derive the change from the journal, see {@link Stored#after}.
+   */
+  void stepped() {
+    if (headChanged && beforeSteps == null) {
+      beforeSteps = head();
+    }
+    revision++;
+  }
+
+  /** Marks the head as changed by something other than a step. */
+  private void headChanges() {
+    headChanged = true;
+    beforeSteps = null;
+  }
+
+  public boolean asleep() {
+    return wakeMs != RunHead.AWAKE;
+  }
+
+  /** The time at which a sleeping run is to be woken. */
+  long wakeMs() {
+    return wakeMs;
+  }
+
+  void rest(long untilMs, List<RunActivity> waitsFor) {
+    wakeMs = untilMs;
+    activities = waitsFor;
+    headChanges();
+  }
+
+  void wake() {
+    wakeMs = RunHead.AWAKE;
+    activities = List.of();
+  }
+
+  /** The numbers of the run's {@code KeptTurns} entries. */
+  public List<Long> turns() {
+    return turns;
+  }
+
+  /** Replaces those numbers. Does not mark the head as changed; the calling command must do so. */
+  public void turns(List<Long> changed) {
+    turns = changed;
+  }
+
+  /** The estimated memory use as of the last call of {@link #growth}. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** Re-estimates the memory use and returns the increase in bytes. */
+  long growth() {
+    long before = bytes;
+    bytes =
+        BASE_BYTES
+            + info.retainedInputBytes()
+            + HEADER_BYTES * info.origin().headers().size()
+            + BRANCH_BYTES * branches.size()
+            + VARIABLE_BYTES * firstAssigned.size();
+    return bytes - before;
+  }
+
+  public boolean mayHaveChildren() {
+    return mayHaveChildren;
+  }
+
+  public void childStarted() {
+    mayHaveChildren = true;
+  }
+
+  public long checkpoints() {
+    return checkpoints;
+  }
+
+  public void advanced(int positions) {
+    checkpoints += positions;
+  }
+
+  /** Records a variable assignment, unless its value was rejected. */
+  public void assigned(Outcome.Assigned outcome, BranchPath branch, long position) {
+    if (!(outcome.result() instanceof Result.Value)) {
+      return;
+    }
+    Place place = new Place(branch, position);
+    if (firstAssigned.isEmpty()) {
+      firstAssigned = new HashMap<>();
+    }
+    if (dirtyVariables.isEmpty()) {
+      dirtyVariables = new LinkedHashMap<>();
+    }
+    firstAssigned.putIfAbsent(outcome.variable(), order(place));
+    dirtyVariables.put(outcome.variable(), place);
+  }
+
+  /** Records forked branches. Each one starts with the forking outcome's author, whom its first outcome continues. */
+  public void forked(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
+    for (int child = 0; child < outcome.children(); child++) {
+      branch(branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
+    }
+  }
+
+  /**
+   * Finishes the run and returns its final head. The caller puts it immediately, because the same batch may read it.
+   */
+  RunHead end(RunStatus how, long atMs, String by) {
+    status = how;
+    endedMs = atMs;
+    release = by;
+    headChanged = false;
+    beforeSteps = null;
+    return head();
+  }
+
+  public RunHead head() {
+    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, turns);
+  }
+
+  /** Returns the sort key of a location: its position in the main branch, or that of the fork it descends from. */
+  private static long order(Place place) {
+    return place.branch().path().isEmpty() ? place.position() : place.branch().path().getFirst().position();
+  }
+
+  public RunHead.Asks asks() {
+    return asks;
+  }
+
+  public void asks(RunHead.Asks changed) {
+    asks = changed;
+  }
+
+  /** Removes the run from the index of awake runs or of sleeping runs, whichever contains it. */
+  void leaveIndex(KeyLayout keys, StateStore.Batch batch) {
+    if (indexedMs != NOWHERE) {
+      batch.delete(indexKey(keys, indexedMs));
+      indexedMs = NOWHERE;
+    }
+  }
+
+  private byte[] indexKey(KeyLayout keys, long ms) {
+    return ms == RunHead.AWAKE ? keys.open(info.slot(), info.run()) : keys.asleep(info.slot(), ms, info.run());
+  }
+
+  /** Adds the changes since the previous call to the batch. */
+  void write(KeyLayout keys, StateStore.Batch batch) {
+    if (!ended() && indexedMs != wakeMs) {
+      leaveIndex(keys, batch);
+      batch.put(indexKey(keys, wakeMs), new byte[0]);
+      indexedMs = wakeMs;
+    }
+    // Leave trailing steps out of the stored head: the store's contents must not depend on batch boundaries.
+    RunHead changed = beforeSteps != null ? beforeSteps : headChanged ? head() : null;
+    if (changed != null) {
+      batch.put(keys.head(info.slot(), info.run()), Stored.head(changed));
+    }
+    dirtyVariables.forEach(
+        (name, last) ->
+            batch.put(
+                keys.variable(info.slot(), info.run(), name),
+                Stored.variable(last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
+    dirtyBranches.forEach(
+        (branch, head) -> batch.put(keys.branch(info.slot(), info.run(), branch), Stored.branchHead(branch, head)));
+    headChanged = false;
+    beforeSteps = null;
+    dirtyVariables = Map.of();
+    dirtyBranches = Map.of();
+  }
+}

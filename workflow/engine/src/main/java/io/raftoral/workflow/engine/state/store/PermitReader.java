@@ -1,0 +1,67 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.queue.KeptTurns;
+import io.raftoral.workflow.wire.QueueCodec;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads which runs hold the permits of a queue, and which permits a run is waiting for. Safe for use by any thread. */
+public final class PermitReader {
+  private final StateReader reader;
+
+  /** A permit that a run holds under a concurrency key, which may be empty. */
+  public record RunPermit(Command.Ref run, String key) {}
+
+  /** Reads from the applied state. */
+  public PermitReader(StateReader reader) {
+    this.reader = reader;
+  }
+
+  /** The limits of a queue, or null if it does not exist. */
+  public @Nullable QueueLimits limits(String queue) {
+    byte[] stored = reader.get(reader.keys.queue(queue));
+    return stored == null ? null : QueueCodec.decode(Stored.parse(WorkflowProto.Queue.parser(), stored).getLimits());
+  }
+
+  /** The permits that runs hold, among the first {@code max} permits of a queue. Permits of side effects are omitted. */
+  public List<RunPermit> runPermits(String queue, int max) {
+    List<RunPermit> permits = new ArrayList<>();
+    int[] examined = {0};
+    reader.scan(
+        reader.keys.ofQueue(queue).places(),
+        (key, value) -> {
+          WorkflowProto.QueuePlace place = Stored.parse(WorkflowProto.QueuePlace.parser(), value);
+          if (place.getEffect().isEmpty()) {
+            permits.add(new RunPermit(new Command.Ref(place.getRun().getRun(), place.getRun().getSlot()), place.getKey()));
+          }
+          return ++examined[0] < max;
+        });
+    return permits;
+  }
+
+  /** The queue entry of a run that is still queued, or null if the run is not waiting for its permit. */
+  public @Nullable QueueEntry queuedEntry(RunInfo run) {
+    RunInfo.Queued queued = run.origin().queued();
+    return queued != null && reader.waits(run) ? queued.entry() : null;
+  }
+
+  /** The queue entries of the side effects that a suspended run is waiting to start. */
+  public List<QueueEntry> effectEntries(RunHead head) {
+    List<QueueEntry> entries = new ArrayList<>();
+    for (long turn : head.turns()) {
+      byte[] stored = reader.get(reader.keys.placeAsked(KeptTurns.SLEEPERS, turn));
+      if (stored != null) {
+        entries.add(QueueCodec.decode(Stored.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
+      }
+    }
+    return entries;
+  }
+}

@@ -1,0 +1,814 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueuePlace;
+import io.raftoral.workflow.QueueWait;
+import io.raftoral.workflow.RunAction;
+import io.raftoral.workflow.RunDivergence;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.apply.Applier;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.QueueKeys;
+import io.raftoral.workflow.engine.state.codec.RecordPage;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Lending;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.RequestPrint;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.queue.EffectPlace;
+import io.raftoral.workflow.engine.state.queue.LiveQueue;
+import io.raftoral.workflow.engine.state.queue.RecentStarts;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.QueueCodec;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WireCodec;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.PriorityQueue;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the applied state of one group from the state store. Thread-safe. */
+public sealed class StateReader permits StateWriter {
+  /**
+   * The approximate byte limit of one journal read. A count is not enough: each entry can be as large as a payload.
+   */
+  private static final int MAX_READ_BYTES = 1 << 20;
+
+  /** A range scan must seek in every table of the store, which costs about as much as this many point reads. */
+  private static final int READS_FOR_A_WALK = 4;
+
+  public final KeyLayout keys;
+  final StateStore store;
+
+  /** Null if this reader is not notified of writes. */
+  private final @Nullable IdFilter ids;
+
+  /** Creates a reader for one group's state. */
+  public StateReader(KeyLayout keys, StateStore store) {
+    this(keys, store, null);
+  }
+
+  public StateReader(KeyLayout keys, StateStore store, @Nullable IdFilter ids) {
+    this.keys = keys;
+    this.store = store;
+    this.ids = ids;
+  }
+
+  byte @Nullable [] get(byte[] key) {
+    if (!KeyLayout.isPaged(key)) {
+      return store.get(key);
+    }
+    byte[] page = RecordPage.keyOf(key);
+    return new RecordPage(page, store.get(page)).get(key);
+  }
+
+  void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
+    if (KeyLayout.isPaged(range.from())) {
+      store.scan(RecordPage.keyOf(range.from()), range.to(), (key, stored) -> new RecordPage(key, stored).visit(range, visitor));
+    } else {
+      store.scan(range.from(), range.to(), visitor);
+    }
+  }
+
+  /** Returns the group's metadata and counters as of the last written batch. */
+  final Applier.Meta storedMeta() {
+    byte[] stored = get(keys.meta());
+    return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
+  }
+
+  /** The number that the next run will get. */
+  public long nextRun() {
+    return storedMeta().nextRun();
+  }
+
+  /** How many runs the state holds, open and finished. */
+  public long storedRuns() {
+    Applier.Meta meta = storedMeta();
+    return meta.openRuns() + meta.endedRuns();
+  }
+
+  public final void each(KeyLayout.Range range, BiConsumer<byte[], byte[]> visitor) {
+    scan(
+        range,
+        (key, value) -> {
+          visitor.accept(key, value);
+          return true;
+        });
+  }
+
+  final byte[] present(byte[] key) {
+    byte[] value = get(key);
+    if (value == null) {
+      throw new IllegalStateException(
+          "the state store is missing a key that another record refers to: " + HexFormat.of().formatHex(key));
+    }
+    return value;
+  }
+
+  // ------------------------------------------------------------------------------------------------ runs
+
+  /** Returns the newest run of a workflow ID, or null if there is none. */
+  public @Nullable RunInfo info(String workflowId) {
+    long run = newest(workflowId);
+    RunInfo found = run == RunInfo.Origin.NOBODY ? null : info(KeyLayout.slot(workflowId), run);
+    // A run that was deleted between the two reads is no longer the newest. If it still is, its record must exist.
+    return found != null || newest(workflowId) != run || run == RunInfo.Origin.NOBODY
+        ? found
+        : Stored.info(run, present(keys.info(KeyLayout.slot(workflowId), run)));
+  }
+
+  /** Returns a specific run of a workflow ID, or null if the ID has no such run or it was deleted. */
+  public @Nullable RunInfo info(String workflowId, long run) {
+    RunInfo found = info(KeyLayout.slot(workflowId), run);
+    return found != null && found.workflowId().equals(workflowId) ? found : null;
+  }
+
+  /** Returns a run by its number, or null if it does not exist. */
+  public @Nullable RunInfo info(int slot, long run) {
+    byte[] stored = get(keys.info(slot, run));
+    return stored == null ? null : Stored.info(run, stored);
+  }
+
+  /** Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none. */
+  final long newest(String workflowId) {
+    byte[] key = keys.id(workflowId);
+    byte[] numbers = ids == null || ids.mayHave(key) ? get(key) : null;
+    return numbers == null ? RunInfo.Origin.NOBODY : ByteBuffer.wrap(numbers).getLong();
+  }
+
+  /** Whether a run with this workflow ID exists. */
+  public boolean has(String workflowId) {
+    return newest(workflowId) != RunInfo.Origin.NOBODY;
+  }
+
+  /**
+   * Whether the run with this number is open in the ID's slot. Takes one read; going through {@link #status} takes
+   * three.
+   */
+  public boolean isOpen(String workflowId, long run) {
+    byte[] stored = get(keys.head(KeyLayout.slot(workflowId), run));
+    return stored != null && !Stored.head(stored).status().ended();
+  }
+
+  /** Whether this run is the newest run of its workflow ID. */
+  public boolean isNewest(RunInfo info) {
+    return newest(info.workflowId()) == info.run();
+  }
+
+  /**
+   * Returns the first run of the ID's current {@code continueAsNew} chain, which is the last run that was started or
+   * restarted. Formats before 3 do not record it; then the newest run is returned.
+   */
+  final long first(String workflowId) {
+    ByteBuffer numbers = ByteBuffer.wrap(present(keys.id(workflowId)));
+    long newest = numbers.getLong();
+    return numbers.hasRemaining() ? numbers.getLong() : newest;
+  }
+
+  /** Whether {@code newest} is the run {@code earlier}, or a later run of the same {@code continueAsNew} chain. */
+  public boolean continues(RunInfo newest, long earlier) {
+    return first(newest.workflowId()) <= earlier && earlier <= newest.run();
+  }
+
+  /** Returns the current head of a run. */
+  public RunHead head(RunInfo info) {
+    return current(info.slot(), info.run(), Stored.head(present(keys.head(info.slot(), info.run()))));
+  }
+
+  /** Returns the current head of a run, or null if the run was deleted. */
+  public @Nullable RunHead headOrNull(int slot, long run) {
+    byte[] stored = get(keys.head(slot, run));
+    return stored == null ? null : current(slot, run, Stored.head(stored));
+  }
+
+  /**
+   * Brings the stored head {@code read} up to date with the last journal record, because steps do not rewrite the
+   * head.
+   */
+  private RunHead current(int slot, long run, RunHead read) {
+    if (read.status().ended() || read.asleep()) {
+      return read;
+    }
+    long[] last = {0};
+    byte[][] record = {null};
+    KeyLayout.Range journal = keys.journalFrom(slot, run, BranchPath.MAIN, 0);
+    store.scanBackwards(
+        journal.from(),
+        journal.to(),
+        (key, value) -> {
+          last[0] = KeyLayout.journalPosition(key);
+          record[0] = value;
+          return false;
+        });
+    if (record[0] == null) {
+      return read;
+    }
+    // Read the head again after the record, so that it includes every change up to that record that was not a step.
+    byte[] stored = get(keys.head(slot, run));
+    return Stored.after(stored == null ? read : Stored.head(stored), last[0], record[0]);
+  }
+
+  /**
+   * Returns a run's status. Cheaper than {@link #head}: steps do not change the status, so the journal is not read.
+   */
+  public RunStatus status(RunInfo info) {
+    return Stored.head(present(keys.head(info.slot(), info.run()))).status();
+  }
+
+  /**
+   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none.
+   */
+  public long successor(RunInfo info) {
+    long[] next = {RunInfo.Origin.NOBODY};
+    if (newest(info.workflowId()) > info.run()) {
+      // A linear scan is enough: few other runs of this slot have started in between.
+      runs(
+          info.slot(),
+          info.run() + 1,
+          (later, head) -> {
+            next[0] = later.workflowId().equals(info.workflowId()) ? later.run() : RunInfo.Origin.NOBODY;
+            return next[0] == RunInfo.Origin.NOBODY && later.slot() == info.slot();
+          });
+    }
+    return next[0];
+  }
+
+  /** Receives the runs of a scan. */
+  @FunctionalInterface
+  public interface RunVisitor {
+    /** Returns whether to continue the scan. */
+    boolean visit(RunInfo info, RunHead head);
+  }
+
+  /**
+   * Visits runs in key order.
+   *
+   * @param fromSlot the first slot to visit
+   * @param fromRun the lowest run number to visit in that slot
+   */
+  public void runs(int fromSlot, long fromRun, RunVisitor visitor) {
+    runsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
+  }
+
+  /** Like {@link #runs}, for the runs whose numbers are at least {@code minRun} and less than {@code endRun}. */
+  public void runsBetween(long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
+    boolean[] more = {true};
+    @Nullable RunInfo[] info = new RunInfo[1];
+    for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot++) {
+      int present = slot;
+      KeyLayout.Range runs = keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
+      store.leap(
+          runs.from(),
+          runs.to(),
+          (key, value) -> {
+            long run = KeyLayout.runNumber(key);
+            if (info[0] == null) {
+              info[0] = Stored.info(run, value);
+              return keys.head(present, run);
+            }
+            more[0] = visitor.visit(info[0], current(present, run, Stored.head(value)));
+            info[0] = null;
+            return more[0] ? keys.run(present, run + 1) : null;
+          });
+    }
+  }
+
+  /** Like {@link #runs}, for open runs only. Uses the open-run indexes, so finished runs add no cost. */
+  public void openRuns(int fromSlot, long fromRun, RunVisitor visitor) {
+    for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot++) {
+      NavigableSet<Long> numbers = new TreeSet<>(awake(slot));
+      each(keys.asleep(slot), (key, value) -> numbers.add(KeyLayout.timedRun(key)));
+      // Read the awake index again: a run that woke between the two scans was missed by both.
+      numbers.addAll(awake(slot));
+      for (long run : numbers.tailSet(slot == fromSlot ? fromRun : 0, true)) {
+        RunInfo info = info(slot, run);
+        RunHead head = headOrNull(slot, run);
+        if (info != null && head != null && !head.status().ended() && !visitor.visit(info, head)) {
+          return;
+        }
+      }
+    }
+  }
+
+  private List<Long> awake(int slot) {
+    List<Long> runs = new ArrayList<>();
+    each(keys.open(slot), (key, value) -> runs.add(KeyLayout.runNumber(key)));
+    return runs;
+  }
+
+  /** Returns the open runs that are awake and their heads, ordered by slot and number. Large inputs are omitted. */
+  public Map<RunInfo, RunHead> awake() {
+    Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+      for (long run : awake(slot)) {
+        RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
+        awake.put(info, head(info));
+      }
+    }
+    return awake;
+  }
+
+  // --------------------------------------------------------------------------------------------- journals
+
+  /** Returns the head of a branch, or an empty head if the branch has not been forked yet. */
+  public BranchHead branch(RunInfo info, BranchPath branch) {
+    if (branch.equals(BranchPath.MAIN)) {
+      return head(info).main();
+    }
+    byte[] stored = get(keys.branch(info.slot(), info.run(), branch));
+    return stored == null ? BranchHead.EMPTY : Stored.branchHead(stored);
+  }
+
+  /**
+   * Returns up to {@code limit} entries of a branch, from {@code from} (inclusive) to {@code to} (exclusive). Stops
+   * after about {@value #MAX_READ_BYTES} bytes, but returns at least one entry if any exists.
+   */
+  public List<JournalEntry> journal(RunInfo info, BranchPath branch, long from, long to, int limit) {
+    List<JournalEntry> entries = new ArrayList<>();
+    if (from >= to) {
+      return entries;
+    }
+    long[] bytes = {0};
+    scan(
+        keys.journalFrom(info.slot(), info.run(), branch, from),
+        (key, value) -> {
+          long last = KeyLayout.journalPosition(key);
+          entries.addAll(Stored.journal(last, value, from, to, limit - entries.size()));
+          bytes[0] += value.length;
+          return last + 1 < to && entries.size() < limit && bytes[0] < MAX_READ_BYTES;
+        });
+    return entries;
+  }
+
+  private @Nullable Outcome outcome(RunInfo info, BranchPath branch, long position) {
+    // Try a point read first: the position is usually the last of its record, and a scan must seek in every table.
+    byte[] record = get(keys.journal(info.slot(), info.run(), branch, position));
+    List<JournalEntry> entries =
+        record == null ? journal(info, branch, position, position + 1, 1) : Stored.journal(position, record, position, position + 1, 1);
+    return entries.isEmpty() ? null : entries.getFirst().outcome();
+  }
+
+  /** The newest entries of the main branch before {@code to}, oldest first, at most {@code limit} of them. */
+  public List<JournalEntry> newestEntries(RunInfo info, long to, int limit) {
+    ArrayDeque<JournalEntry> entries = new ArrayDeque<>();
+    long[] bytes = {0};
+    KeyLayout.Range journal = keys.journalFrom(info.slot(), info.run(), BranchPath.MAIN, 0);
+    store.scanBackwards(
+        journal.from(),
+        journal.to(),
+        (key, value) -> {
+          long last = KeyLayout.journalPosition(key);
+          List<JournalEntry> record = Stored.journal(last, value, 0, to, Integer.MAX_VALUE);
+          for (JournalEntry entry : record.reversed()) {
+            if (entries.size() < limit) {
+              entries.addFirst(entry);
+            }
+          }
+          bytes[0] += value.length;
+          return entries.size() < limit && bytes[0] < MAX_READ_BYTES;
+        });
+    return List.copyOf(entries);
+  }
+
+  /**
+   * One page of a run's journal.
+   *
+   * @param next the cursor of the next page, or empty on the last page; must not be modified
+   */
+  public record JournalPage(List<Filled> entries, byte[] next) {
+    /** A journal entry and the branch it belongs to. */
+    public record Filled(BranchPath branch, JournalEntry entry) {}
+
+    /**
+     * Returns the cursor just after the last entry, or an empty array on the last page. Unlike {@code next}, it does
+     * not skip entries that are appended to that entry's branch later.
+     */
+    public byte[] after() {
+      return next.length == 0 ? next : KeyLayout.journalPlace(entries.getLast().branch(), entries.getLast().entry().position() + 1);
+    }
+  }
+
+  /**
+   * Returns up to {@code limit} entries of all branches, branch by branch. Stops after about {@value #MAX_READ_BYTES}
+   * bytes.
+   *
+   * @param place the cursor from a previous page, or empty for the first page
+   */
+  public JournalPage journalPage(RunInfo info, byte[] place, int limit) {
+    List<JournalPage.Filled> entries = new ArrayList<>();
+    byte[][] next = {new byte[0]};
+    long[] bytes = {0};
+    scan(
+        keys.journalFrom(info.slot(), info.run(), place),
+        (key, value) -> {
+          BranchPath branch = KeyLayout.journalBranch(key);
+          long last = KeyLayout.journalPosition(key);
+          // The cursor may point into the middle of a record, or past the last record of its branch.
+          long from = entries.isEmpty() && KeyLayout.isPlaceIn(place, branch) ? KeyLayout.journalPosition(place) : 0;
+          for (JournalEntry entry : Stored.journal(last, value, from, last + 1, Integer.MAX_VALUE)) {
+            if (entries.size() == limit || bytes[0] >= MAX_READ_BYTES) {
+              next[0] = KeyLayout.journalPlace(branch, entry.position());
+              return false;
+            }
+            entries.add(new JournalPage.Filled(branch, entry));
+            bytes[0] += entry.bytes();
+          }
+          return true;
+        });
+    return new JournalPage(entries, next[0]);
+  }
+
+  // -------------------------------------------------------------------------- variables, signals, requests
+
+  /** Returns the result of a finished run, which is its last outcome. */
+  public Result result(RunInfo info, RunHead head) {
+    long last = head.main().next() - 1;
+    if (outcome(info, BranchPath.MAIN, last) instanceof Outcome.Ended ended) {
+      return ended.result();
+    }
+    throw new IllegalStateException("the journal of " + info + " does not end at position " + last);
+  }
+
+  /** The variables of a run, in the order of their first assignment, as JSON. */
+  public Map<String, byte[]> variables(RunInfo info) {
+    Map<String, WorkflowProto.VariableRef> found = new LinkedHashMap<>();
+    each(
+        keys.variables(info.slot(), info.run()),
+        (key, value) -> found.put(KeyLayout.name(key), Stored.variable(value)));
+    Map<String, byte[]> variables = new LinkedHashMap<>();
+    found.entrySet().stream()
+        .sorted(Comparator.comparingLong(variable -> variable.getValue().getFirst()))
+        .forEach(
+            variable -> {
+              byte[] json = assigned(info, variable.getValue());
+              if (json != null) {
+                variables.put(variable.getKey(), json);
+              }
+            });
+    return variables;
+  }
+
+  /** The value of one variable as JSON, null if it was never assigned. */
+  public byte @Nullable [] variable(RunInfo info, String name) {
+    byte[] stored = get(keys.variable(info.slot(), info.run(), name));
+    return stored == null ? null : assigned(info, Stored.variable(stored));
+  }
+
+  private byte @Nullable [] assigned(RunInfo info, WorkflowProto.VariableRef variable) {
+    return outcome(info, Stored.branch(variable.getBranch()), variable.getLast()) instanceof Outcome.Assigned assigned
+            && assigned.result() instanceof Result.Value value
+        ? value.json()
+        : null;
+  }
+
+  /**
+   * Returns the first signal in a run's inbox that matches {@code wanted} and has a sequence number from {@code from}
+   * to {@code last} (inclusive), or null if there is none.
+   */
+  public @Nullable InboxEntry signal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
+    if (last - from < READS_FOR_A_WALK) {
+      for (long sequence = from; sequence <= last; sequence++) {
+        byte[] stored = get(keys.inbox(info.slot(), info.run(), sequence));
+        InboxEntry entry = stored == null ? null : Stored.inbox(sequence, stored);
+        if (entry != null && wanted.test(entry)) {
+          return entry;
+        }
+      }
+      return null;
+    }
+    InboxEntry[] found = new InboxEntry[1];
+    scan(
+        keys.inbox(info.slot(), info.run(), from, last),
+        (key, value) -> {
+          InboxEntry entry = Stored.inbox(KeyLayout.inboxSequence(key), value);
+          if (wanted.test(entry)) {
+            found[0] = entry;
+          }
+          return found[0] == null;
+        });
+    return found[0];
+  }
+
+  /** Returns the names of up to {@code limit} pending signals, in order. Returns fewer if their payloads are large. */
+  public List<String> signalNames(RunInfo info, int limit) {
+    List<String> names = new ArrayList<>();
+    long[] bytes = {0};
+    scan(
+        keys.inbox(info.slot(), info.run()),
+        (key, value) -> {
+          names.add(Stored.inbox(KeyLayout.inboxSequence(key), value).name());
+          bytes[0] += value.length;
+          return names.size() < limit && bytes[0] < MAX_READ_BYTES;
+        });
+    return names;
+  }
+
+  /** Returns the signals that a run has not received yet, in order. */
+  public List<InboxEntry> inbox(RunInfo info) {
+    List<InboxEntry> waiting = new ArrayList<>();
+    each(
+        keys.inbox(info.slot(), info.run()),
+        (key, value) -> waiting.add(Stored.inbox(KeyLayout.inboxSequence(key), value)));
+    return waiting;
+  }
+
+  /**
+   * The recorded state of a request to a run.
+   *
+   * @param known whether the request was applied
+   * @param answer the result of an update, or null while there is none
+   * @param print the request's fingerprint, or {@link RequestPrint#UNKNOWN} if none was recorded
+   */
+  public record Request(boolean known, @Nullable Result answer, int print) {}
+
+  /** Looks up a request that was sent to this run or to the run that it continues. */
+  public Request request(RunInfo info, String requestId) {
+    Stored.Request found = request(info.slot(), info.run(), requestId);
+    if (found == null && info.origin().previous() != RunInfo.Origin.NOBODY) {
+      found = request(info.slot(), info.origin().previous(), requestId);
+    }
+    if (found != null && found.run() != Stored.Request.HERE) {
+      Stored.Request held = request(info.slot(), found.run(), requestId);
+      found = held == null ? found : held;
+    }
+    return new Request(found != null, found == null ? null : found.answer(), found == null ? RequestPrint.UNKNOWN : found.print());
+  }
+
+  /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */
+  public List<RunAction> actions(RunInfo info, int limit) {
+    // A run can store any number of requests, so keep only the newest in memory.
+    PriorityQueue<RunAction> newest = new PriorityQueue<>(Comparator.comparing(RunAction::at));
+    each(
+        keys.requests(info.slot(), info.run()),
+        (key, value) -> {
+          Stored.Request request = Stored.request(value);
+          Stored.Deed deed = request.deed();
+          if (deed != null) {
+            newest.add(new RunAction(Instant.ofEpochMilli(request.appliedMs()), deed.kind(), deed.about(), deed.by()));
+            if (newest.size() > limit) {
+              newest.remove();
+            }
+          }
+        });
+    return newest.stream().sorted(Comparator.comparing(RunAction::at)).toList();
+  }
+
+  public final Stored.@Nullable Request request(int slot, long run, String requestId) {
+    byte[] stored = get(keys.request(slot, run, requestId));
+    return stored == null ? null : Stored.request(stored);
+  }
+
+  /** Returns the progress last reported by any side effect of a branch, as JSON, or null if none was reported. */
+  public byte @Nullable [] progress(RunInfo info, BranchPath branch) {
+    byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
+    return stored == null ? null : Stored.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
+  }
+
+  /**
+   * Returns the progress of the side effect whose first attempt is at position {@code first}, as JSON, or null if it
+   * has reported none.
+   */
+  public byte @Nullable [] progress(RunInfo info, BranchPath branch, long first) {
+    byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
+    if (stored == null) {
+      return null;
+    }
+    WorkflowProto.ProgressRecord record = Stored.parse(WorkflowProto.ProgressRecord.parser(), stored);
+    return record.getFirst() == first ? record.getValue().toByteArray() : null;
+  }
+
+  /** Returns the divergences reported for a run, ordered by node name. */
+  public List<RunDivergence> divergences(RunInfo info) {
+    List<RunDivergence> found = new ArrayList<>();
+    each(
+        keys.divergences(info.slot(), info.run()),
+        (key, value) -> found.add(WireCodec.decode(Stored.parse(WorkflowProto.Divergence.parser(), value))));
+    return found;
+  }
+
+  // -------------------------------------------------------------------------------------------- the group
+
+  /** Returns a reader for the indexes of time-triggered work. */
+  public DueIndex dueIndex() {
+    return new DueIndex(this);
+  }
+
+  /** The nodes' names and addresses. */
+  public Roster roster() {
+    byte[] stored = get(keys.roster());
+    return stored == null ? Roster.NONE : Roster.decode(Stored.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
+  }
+
+  /** Returns the owner table, which assigns slots to processes. */
+  public OwnerTable owners() {
+    byte[] stored = get(keys.owners());
+    return stored == null ? OwnerTable.NONE : OwnerTable.decode(Stored.parse(WorkflowProto.Owners.parser(), stored));
+  }
+
+  /** Returns the workflow types that each node has announced, ordered by node ID. */
+  public List<Command.NodeTypes> nodes() {
+    List<Command.NodeTypes> nodes = new ArrayList<>();
+    each(keys.nodes(), (key, value) -> nodes.add(Stored.node(Stored.parse(WorkflowProto.Announce.parser(), value))));
+    return nodes;
+  }
+
+  /** Returns a schedule, or null if it does not exist. */
+  public @Nullable Schedule schedule(String id) {
+    byte[] stored = get(keys.schedule(id));
+    return stored == null ? null : Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), stored));
+  }
+
+  /** Returns all schedules, ordered by ID. */
+  public List<Schedule> schedules() {
+    List<Schedule> schedules = new ArrayList<>();
+    schedules(schedules::add);
+    return schedules;
+  }
+
+  /** Visits all schedules in ID order. Their inputs may be large, so they are not collected in memory. */
+  public void schedules(Consumer<Schedule> each) {
+    each(
+        keys.schedules(),
+        (key, value) -> each.accept(Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), value))));
+  }
+
+  /**
+   * Describes all queues as of {@code nowMs} on the group's clock, ordered by name. Permit holders and waiters are
+   * omitted.
+   */
+  public List<QueueDescription> queues(long nowMs) {
+    List<QueueDescription> queues = new ArrayList<>();
+    queues(queue -> queues.add(described(queue, List.of(), List.of(), nowMs)));
+    return queues;
+  }
+
+  /** Returns how long a queue retains the permit of an interrupted side effect, or 0 if the queue does not exist. */
+  public long placesKeptMs(String name) {
+    byte[] stored = get(keys.queue(name));
+    return stored == null ? 0 : QueueCodec.decode(Stored.parse(WorkflowProto.Queue.parser(), stored).getLimits()).keptFor().toMillis();
+  }
+
+  /** Whether there is a queue of this name. */
+  public boolean hasQueue(String name) {
+    return get(keys.queue(name)) != null;
+  }
+
+  /** Describes a queue with its first permit holders and waiters, or returns null if it does not exist. */
+  public @Nullable QueueDescription queue(String name, long nowMs) {
+    byte[] stored = get(keys.queue(name));
+    if (stored == null) {
+      return null;
+    }
+    List<QueuePlace> places = new ArrayList<>();
+    scan(
+        keys.ofQueue(name).places(),
+        (key, value) -> {
+          WorkflowProto.QueuePlace place = Stored.parse(WorkflowProto.QueuePlace.parser(), value);
+          RunInfo run = info(place.getRun().getSlot(), place.getRun().getRun());
+          if (run != null) {
+            places.add(new QueuePlace(run.workflowId(), run.run(), place.getEffect(), place.getKey(), Instant.ofEpochMilli(place.getSinceMs())));
+          }
+          return places.size() < QueueDescription.MAX_PLACES;
+        });
+    WorkflowProto.Queue queue = Stored.parse(WorkflowProto.Queue.parser(), stored);
+    return described(queue, places, waits(queue, QueueDescription.MAX_PLACES), nowMs);
+  }
+
+  private QueueDescription described(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
+    List<QueueWait> first = waits.isEmpty() ? waits(queue, 1) : waits;
+    return new QueueDescription(
+        queue.getName(),
+        QueueCodec.decode(queue.getLimits()),
+        queue.getPaused(),
+        queue.getDraining(),
+        Instant.ofEpochMilli(queue.getCreatedMs()),
+        queue.getWaiting(),
+        queue.getRunning(),
+        queue.getBegun(),
+        RecentStarts.decode(queue).perSecond(queue.getCreatedMs(), nowMs),
+        first.isEmpty() ? null : first.getFirst().since(),
+        places,
+        waits,
+        LiveQueue.revision(queue.getCreatedMs(), queue.getChanges()));
+  }
+
+  /** Returns the first waiters of a queue, in arrival order. */
+  private List<QueueWait> waits(WorkflowProto.Queue queue, int most) {
+    List<QueueWait> waits = new ArrayList<>();
+    scan(
+        keys.ofQueue(queue.getName()).tickets(queue.getFirstTicket()),
+        (key, ref) -> {
+          QueueWait wait = QueueKeys.isRun(ref) ? runThatWaits(ref) : effectThatWaits(ref);
+          if (wait != null) {
+            waits.add(wait);
+          }
+          return waits.size() < most;
+        });
+    return waits;
+  }
+
+  private @Nullable QueueWait runThatWaits(byte[] ref) {
+    ByteBuffer in = ByteBuffer.wrap(ref);
+    long number = in.getLong();
+    RunInfo run = info(in.getShort(), number);
+    RunInfo.Queued place = run == null ? null : run.origin().queued();
+    if (run == null || place == null) {
+      return null;
+    }
+    QueueEntry entry = place.entry();
+    return new QueueWait(run.workflowId(), number, "", entry.key(), entry.priority(), Instant.ofEpochMilli(run.startedMs()));
+  }
+
+  private @Nullable QueueWait effectThatWaits(byte[] ref) {
+    ByteBuffer in = ByteBuffer.wrap(ref);
+    byte[] stored = get(keys.placeAsked(new Holder(in.getLong(), in.getLong()), in.getLong()));
+    if (stored == null) {
+      return null;
+    }
+    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
+    RunInfo run = info(asked.getRun().getSlot(), asked.getRun().getRun());
+    QueueEntry entry = QueueCodec.decode(asked.getEntry());
+    return run == null
+        ? null
+        : new QueueWait(
+            run.workflowId(), run.run(), asked.getEffect(), entry.key(), entry.priority(), Instant.ofEpochMilli(asked.getSinceMs()));
+  }
+
+  /**
+   * Returns, by queue name, when each queue can next dispatch without any other event. Omits queues that have no such
+   * time.
+   */
+  public Map<String, Long> queuesDue() {
+    Map<String, Long> due = new LinkedHashMap<>();
+    queues(
+        queue -> {
+          if (queue.hasDueMs()) {
+            due.put(queue.getName(), queue.getDueMs());
+          }
+        });
+    return due;
+  }
+
+  /** Returns the processes that hold or wait for side effect permits. */
+  public List<Applied.HolderSeen> placeHolders() {
+    List<Applied.HolderSeen> holders = new ArrayList<>();
+    each(
+        keys.placeHolders(),
+        (key, value) -> {
+          WorkflowProto.PlaceHolder held = Stored.parse(WorkflowProto.PlaceHolder.parser(), value);
+          long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : LiveQueue.NEVER;
+          holders.add(Applied.HolderSeen.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
+        });
+    return holders;
+  }
+
+  /** Returns a process's permit requests by number. {@code given} is false for those that are still waiting. */
+  public Map<Long, Applied.PlaceGiven> placesAskedBy(Holder holder) {
+    Map<Long, Applied.PlaceGiven> asked = new LinkedHashMap<>();
+    each(
+        keys.placesAskedBy(holder),
+        (key, value) -> {
+          EffectPlace place = EffectPlace.decodeQuestion(holder, QueueKeys.number(key), value);
+          asked.put(place.number, new Applied.PlaceGiven(holder, place.number, place.given, Lending.NOT, place.heardFromMs));
+        });
+    return asked;
+  }
+
+  /** Visits all queues in name order. */
+  public final void queues(Consumer<WorkflowProto.Queue> each) {
+    each(keys.queues(), (key, value) -> each.accept(Stored.parse(WorkflowProto.Queue.parser(), value)));
+  }
+
+  /** Whether a run is waiting in a queue. */
+  public final boolean waits(RunInfo info) {
+    RunInfo.Queued place = info.origin().queued();
+    byte[] waiting = place == null ? null : get(keys.ofQueue(place.entry().queue()).ticket(place.ticket()));
+    return waiting != null && QueueKeys.isRun(waiting) && ByteBuffer.wrap(waiting).getLong() == info.run();
+  }
+}

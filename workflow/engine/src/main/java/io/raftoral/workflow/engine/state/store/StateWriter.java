@@ -1,0 +1,647 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.apply.Applier.Meta;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.WrittenKeys.Written;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The applier's mutable view of the state: the store, overlaid with the changes of the current batch. Every node
+ * splits the log into batches differently, so reads must see both. This class also starts, wakes and finishes runs.
+ *
+ * <p>Fields that change with every step of a run accumulate in its {@link OpenRun} and are written once per batch.
+ * Everything else that the applier reads back goes through {@link #put} and {@link #delete}, which reads see
+ * immediately. Data that only other threads read, such as journals and indexes, goes directly into the {@link #batch}.
+ *
+ * <p>Only recently used open runs are cached. A million sleeping runs therefore take no memory, and are not read at
+ * startup. This class and all that write through it are confined to the thread that holds the {@code Applier}.
+ */
+public final class StateWriter extends StateReader {
+  /** The approximate memory limit for cached open runs between batches. */
+  private static final long MAX_BYTES = 32 << 20;
+
+  /** A batch is full when it has changed this many keys, runs and pages. */
+  private static final int MUCH = 1_024;
+
+  /**
+   * A batch is also full at this many value bytes. A small command can write large values: a scheduled run copies its
+   * schedule's input.
+   */
+  private static final long MUCH_BYTES = 1 << 20;
+
+  public final StateStore.Batch batch;
+
+  private final IdFilter ids;
+
+  /**
+   * The batch's puts and deletes. Each key is written once, at the end, because some keys change with every command.
+   */
+  private final WrittenKeys written = new WrittenKeys();
+
+  /** The batch's changes to records that are stored on shared pages. */
+  private final OpenPages pages;
+
+  /** Buffers with records that have not been put on their pages yet. */
+  private final List<Unsettled> young = new ArrayList<>();
+
+  /**
+   * The ranges that the batch has deleted, from start key to end key. They do not overlap and are not written to
+   * again.
+   */
+  private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
+
+  /** A run with more keys is deleted with a range tombstone. */
+  private static final int MAX_POINT_DELETES = 128;
+
+  /** Open runs by number, least recently used first. A changed run is not evicted before the batch is written. */
+  private final Map<Long, OpenRun> cached = new LinkedHashMap<>(16, 0.75f, true);
+
+  private long cachedBytes;
+
+  /** Runs that the batch has changed, by number. */
+  private final Map<Long, OpenRun> changed = new LinkedHashMap<>();
+
+  /** The runs that have changed since the last call of {@link #takeRevised}. */
+  private List<OpenRun> revised = new ArrayList<>();
+
+  /** Scheduled runs that the current command has finished. */
+  private List<RunInfo> endedOfSchedules = new ArrayList<>();
+
+  /** Runs started through a queue that the current command has finished. */
+  private List<EndOfQueued> endedOfQueues = new ArrayList<>();
+
+  /** The numbers of the {@code KeptTurns} entries of runs that the current command has finished or cancelled. */
+  public final Deque<Long> turnsGivenUp = new ArrayDeque<>();
+
+  /**
+   * A finished run that was started through a queue.
+   *
+   * @param waited whether it was still waiting in the queue
+   * @param goesOn whether it continued as a new run
+   */
+  public record EndOfQueued(RunInfo run, boolean waited, boolean goesOn) {}
+
+  /** The events that the batch has produced so far, in log order. */
+  public List<Applied> events = new ArrayList<>();
+
+  /** The Raft term of the entry being applied. */
+  public long entryTerm;
+
+  public Meta meta = Meta.EMPTY;
+
+  public OwnerTable owners = OwnerTable.NONE;
+
+  public StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
+    super(keys, store, ids);
+    this.ids = ids;
+    batch = store.newBatch();
+    pages = new OpenPages(store);
+  }
+
+  /** Reloads the in-memory state from the store and clears the caches. */
+  public void load() {
+    byte[] stored = store.get(keys.meta());
+    meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
+    owners = owners();
+    if (meta.nextRun() == Meta.EMPTY.nextRun()) {
+      ids.empty();
+    }
+    written.forget();
+    young.clear();
+    pages.forget();
+    cached.clear();
+    cachedBytes = 0;
+  }
+
+  // ----------------------------------------------------------------------------------- reads and writes
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    if (KeyLayout.isPaged(key)) {
+      return pages.get(key);
+    }
+    Written last = written.getOrKept(key);
+    return last != null ? last.value() : isDeleted(key) ? null : super.get(key);
+  }
+
+  private boolean isDeleted(byte[] key) {
+    Map.Entry<byte[], byte[]> range = deleted.floorEntry(key);
+    return range != null && Arrays.compareUnsigned(key, range.getValue()) < 0;
+  }
+
+  /**
+   * Visits the stored keys first and then the batch's puts, so keys may be out of order. The visitor must not write.
+   */
+  @Override
+  public void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
+    if (KeyLayout.isPaged(range.from())) {
+      settle();
+      pages.scan(range, visitor);
+      return;
+    }
+    boolean[] more = {true};
+    super.scan(
+        range,
+        (key, value) -> more[0] = written.get(key) != null || isDeleted(key) || visitor.visit(key, value));
+    for (Map.Entry<byte[], Written> put : written.in(range).entrySet()) {
+      byte[] value = put.getValue().value();
+      if (more[0] && value != null) {
+        more[0] = visitor.visit(put.getKey(), value);
+      }
+    }
+  }
+
+  public void put(byte[] key, byte[] value) {
+    if (KeyLayout.isPaged(key)) {
+      pages.set(key, value);
+    } else {
+      written.put(key, new Written(value, false));
+    }
+  }
+
+  /**
+   * Puts a key that does not exist. If the same batch deletes it again, nothing is written. The exception is a key
+   * that the batch had already deleted, which happens because a recreated queue reuses its predecessor's keys.
+   */
+  public void putNew(byte[] key, byte[] value) {
+    if (KeyLayout.isPaged(key) || written.put(key, new Written(value, true)) != null) {
+      put(key, value);
+    }
+  }
+
+  /**
+   * Declares that the {@code RecordPage} of this key is new or was deleted entirely, which saves reading it from the
+   * store.
+   */
+  public void beginsPage(byte[] key) {
+    pages.begins(key);
+  }
+
+  /** A buffer that keeps records as objects and defers their serialization. */
+  public interface Unsettled {
+    /** Serializes the buffered records onto their pages. */
+    void settle(StateWriter writer);
+  }
+
+  /** Registers a buffer to be flushed once, before pages are next scanned or written. */
+  public void pagesLack(Unsettled records) {
+    young.add(records);
+  }
+
+  private void settle() {
+    young.forEach(records -> records.settle(this));
+    young.clear();
+  }
+
+  /**
+   * Caches the value just put, because a later batch is likely to read it. Must not be used for paged keys, or for a
+   * run's keys, which are deleted by range.
+   */
+  public void keep(byte[] key) {
+    written.keep(key);
+  }
+
+  public void delete(byte[] key) {
+    if (KeyLayout.isPaged(key)) {
+      pages.set(key, null);
+      return;
+    }
+    Written last = written.get(key);
+    if (last != null && last.isNew()) {
+      written.remove(key);
+    } else {
+      written.put(key, new Written(null, false));
+    }
+  }
+
+  /**
+   * Deletes the keys of a run. A few are deleted one by one: every range tombstone makes RocksDB sort all others in its write buffer again at
+   * the next read, which is quadratic under a steady load of deletions.
+   *
+   * @param unwritten whether the open batch may hold keys of the range that a scan does not see
+   */
+  private void deleteRange(KeyLayout.Range range, boolean unwritten) {
+    if (!unwritten) {
+      List<byte[]> found = new ArrayList<>();
+      scan(range, (key, _) -> found.add(key) && found.size() <= MAX_POINT_DELETES);
+      if (found.size() <= MAX_POINT_DELETES) {
+        found.forEach(this::delete);
+        return;
+      }
+    }
+    written.removeAll(range);
+    deleted.put(range.from(), range.to());
+    batch.deleteRange(range.from(), range.to());
+  }
+
+  /** Whether the batch should be written now, to bound its memory use and write latency. */
+  public boolean hasMuch() {
+    return written.size() + changed.size() + pages.changed() >= MUCH || written.bytes() >= MUCH_BYTES || cachedBytes > MAX_BYTES;
+  }
+
+  /** Writes the batch. */
+  public void write() {
+    settle();
+    written.each(
+        (key, last) -> {
+          byte[] value = last.value();
+          if (value == null) {
+            batch.delete(key);
+          } else {
+            batch.put(key, value);
+          }
+        });
+    pages.write(batch);
+    for (OpenRun run : changed.values()) {
+      run.write(keys, batch);
+      run.isUnwritten = false;
+      if (!run.ended()) {
+        run.info = run.info.withoutLargeInput();
+        cachedBytes += run.growth();
+      }
+    }
+    batch.put(keys.meta(), Stored.meta(meta));
+    store.write(batch);
+    ids.written(keys, store);
+    changed.clear();
+    written.clear();
+    deleted.clear();
+    while (cachedBytes > MAX_BYTES && cached.size() > 1) {
+      uncache(cached.values().iterator().next());
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------ the group
+
+  /** The group's clock. */
+  public long clockMs() {
+    return meta.clockMs();
+  }
+
+  /** Returns the deadline {@code delayMs + timeoutMs} from now on the group's clock, or no deadline on overflow. */
+  public long deadlineMs(long timeoutMs, long delayMs) {
+    long beginsMs = clockMs() + delayMs;
+    return timeoutMs > RunInfo.Origin.NO_DEADLINE - beginsMs ? RunInfo.Origin.NO_DEADLINE : beginsMs + timeoutMs;
+  }
+
+  /**
+   * Raises the group's format. Runs that start from now on use the new format.
+   *
+   * @param id the cluster ID to adopt if the cluster has none yet
+   */
+  public void raise(int higher, String id) {
+    if (meta.format() == Format.FIRST) {
+      for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+        KeyLayout.Range timers = keys.timers(slot);
+        boolean[] any = {false};
+        scan(
+            timers,
+            (key, value) -> {
+              any[0] = true;
+              return false;
+            });
+        // Skip empty ranges: a range tombstone slows every later read until compaction removes it.
+        if (any[0]) {
+          deleteRange(timers, true);
+        }
+      }
+    }
+    meta = meta.raised(higher, id);
+  }
+
+  /**
+   * Updates the timer index for an outcome, and returns the deadline of the timer that it sets, if any.
+   *
+   * <p>The index is maintained only in the first format, to match release 0.1.0. It is never read, and it retains the
+   * timers of runs that were terminated while waiting.
+   */
+  public long timer(RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
+    boolean indexed = meta.format() == Format.FIRST;
+    if (indexed && before.timerDeadlineMs() != BranchHead.NO_TIMER) {
+      delete(keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
+    }
+    if (!(outcome instanceof Outcome.TimerSet set)) {
+      return BranchHead.NO_TIMER;
+    }
+    if (indexed) {
+      put(keys.timer(info.slot(), set.deadlineMs(), info.run(), branch, position), new byte[0]);
+    }
+    return set.deadlineMs();
+  }
+
+  // ------------------------------------------------------------------------------------------- the runs
+
+  /** May lack a large input; see {@link #withInput}. */
+  @Override
+  public @Nullable RunInfo info(int slot, long run) {
+    OpenRun known = cached.get(run);
+    return known != null && known.info.slot() == slot ? known.info : super.info(slot, run);
+  }
+
+  /** Returns the run with its input. */
+  public RunInfo withInput(RunInfo info) {
+    return info.hasInput() ? info : Stored.info(info.run(), present(keys.info(info.slot(), info.run())));
+  }
+
+  /** Returns an open run, loading it into the cache, or null if it has finished or does not exist. */
+  public @Nullable OpenRun open(int slot, long run) {
+    OpenRun known = cached.get(run);
+    if (known != null) {
+      return known.info.slot() == slot ? known : null;
+    }
+    RunHead head = headOrNull(slot, run);
+    if (head == null || head.status().ended()) {
+      return null;
+    }
+    // Omit large inputs: a batch of small commands may load thousands of runs.
+    RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
+    if (head.checkpoints() == 0) {
+      // The run has no variables or branches yet. Scanning for absent keys would cost more than the rest of this
+      // method, and this case is common because many runs wait in queues.
+      return cache(new OpenRun(info, head, Map.of(), Map.of()));
+    }
+    Map<String, Long> firstAssigned = new HashMap<>();
+    each(
+        keys.variables(slot, run),
+        (key, value) -> firstAssigned.put(KeyLayout.name(key), Stored.variable(value).getFirst()));
+    Map<BranchPath, BranchHead> branches = new TreeMap<>();
+    each(keys.branches(slot, run), (key, value) -> branches.put(KeyLayout.branch(key), Stored.branchHead(value)));
+    return cache(new OpenRun(info, head, branches, firstAssigned));
+  }
+
+  public @Nullable OpenRun open(RunInfo info) {
+    return open(info.slot(), info.run());
+  }
+
+  private OpenRun cache(OpenRun run) {
+    cached.put(run.info.run(), run);
+    cachedBytes += run.growth();
+    return run;
+  }
+
+  private void uncache(OpenRun run) {
+    cached.remove(run.info.run());
+    cachedBytes -= run.bytes();
+  }
+
+  /** Starts a run, which becomes the newest run of its workflow ID. */
+  public OpenRun begin(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+    OpenRun run = create(workflowId, type, version, input, origin);
+    events.add(new Applied.Started(run.info, true, entryTerm));
+    return run;
+  }
+
+  /** Creates a run without emitting its start event. */
+  public OpenRun create(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+    int slot = KeyLayout.slot(workflowId);
+    RunInfo info =
+        new RunInfo(
+            meta.nextRun(), slot, workflowId, type, version, input, clockMs(), origin, meta.format(),
+            owners.slot(workflowId, type, version));
+    meta = meta.begun();
+    OpenRun run = cache(new OpenRun(info));
+    changed(run);
+    byte[] id = keys.id(workflowId);
+    put(id, numbers(info));
+    ids.add(id, meta.openRuns() + meta.endedRuns());
+    put(keys.info(slot, info.run()), Stored.info(info));
+    if (origin.parent() != RunInfo.Origin.NOBODY) {
+      put(keys.child(origin.parentSlot(), origin.parent(), info), new byte[0]);
+      OpenRun parent = cached.get(origin.parent());
+      if (parent != null) {
+        parent.childStarted();
+      }
+    }
+    return run;
+  }
+
+  /**
+   * Encodes the record of a workflow ID: its newest run and, from format 3, the first run of that
+   * {@code continueAsNew} chain.
+   */
+  private byte[] numbers(RunInfo newest) {
+    if (meta.format() < Format.THIRD) {
+      return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
+    }
+    RunInfo.Origin origin = newest.origin();
+    boolean continued = origin.previous() != RunInfo.Origin.NOBODY && origin.previous() != origin.restartOf();
+    long first = continued ? first(newest.workflowId()) : newest.run();
+    return ByteBuffer.allocate(2 * Long.BYTES).putLong(newest.run()).putLong(first).array();
+  }
+
+  private void changed(OpenRun run) {
+    if (!run.isRevised) {
+      run.isRevised = true;
+      revised.add(run);
+    }
+    if (!run.isUnwritten) {
+      run.isUnwritten = true;
+      changed.put(run.info.run(), run);
+    }
+  }
+
+  /** Returns the runs that have changed since the previous call. */
+  public List<OpenRun> takeRevised() {
+    List<OpenRun> taken = revised;
+    revised = new ArrayList<>();
+    taken.forEach(run -> run.isRevised = false);
+    return taken;
+  }
+
+  /** Records a change to the run. The new revision invalidates decisions that were based on the old one. */
+  public void change(OpenRun run) {
+    run.touched();
+    changed(run);
+  }
+
+  /** Records a change that the run must react to, and wakes it unless it is waiting in a queue. */
+  public void touch(OpenRun run) {
+    change(run);
+    if (run.asleep() && !waits(run)) {
+      wake(run);
+    }
+  }
+
+  private void wake(OpenRun run) {
+    run.wake();
+    meta = meta.more(0, 0, -1);
+    events.add(new Applied.Woken(run.info, run.head()));
+  }
+
+  /** Whether a run is waiting in a queue. It is then asleep, and only being dispatched wakes it. */
+  public boolean waits(OpenRun run) {
+    return run.asleep() && waits(run.info);
+  }
+
+  /** Wakes a queued run that has been granted its permit, and sets its deadline. */
+  public void begins(OpenRun run, long deadlineMs) {
+    if (deadlineMs != run.info.origin().deadlineMs()) {
+      run.info = run.info.withDeadlineMs(deadlineMs);
+      put(keys.info(run.info.slot(), run.info.run()), Stored.info(withInput(run.info).withDeadlineMs(deadlineMs)));
+    }
+    change(run);
+    wake(run);
+  }
+
+  /** Records that a step was applied to a run, which must be awake. */
+  public void step(OpenRun run) {
+    run.stepped();
+    changed(run);
+  }
+
+  /** Puts a run to sleep until {@code wakeMs}. */
+  public void rest(OpenRun run, long wakeMs, List<RunActivity> activities) {
+    RunInfo info = run.info;
+    if (!run.asleep()) {
+      meta = meta.more(0, 0, 1);
+    }
+    run.rest(wakeMs, activities);
+    changed(run);
+    events.add(new Applied.Rested(info, wakeMs));
+  }
+
+  /** Abandons the queue positions of the run's parked side effects. The run must already be marked as changed. */
+  public void giveUpTurns(OpenRun run) {
+    turnsGivenUp.addAll(run.turns());
+    run.turns(List.of());
+  }
+
+  /**
+   * Finishes a run, which must already be marked as changed. A sleeping run gets no wake event.
+   *
+   * @param release the release of the service whose code finished the run, or empty if workflow code did not finish it
+   */
+  public void end(OpenRun run, RunStatus status, Result result, String release) {
+    RunInfo info = run.info;
+    boolean waited = waits(run);
+    if (run.asleep()) {
+      run.wake();
+      meta = meta.more(0, 0, -1);
+    }
+    giveUpTurns(run);
+    put(keys.head(info.slot(), info.run()), Stored.head(run.end(status, clockMs(), release)));
+    uncache(run);
+    meta = meta.more(-1, 1, 0);
+    run.leaveIndex(keys, batch);
+    batch.put(keys.ended(info.slot(), clockMs(), info.run()), new byte[0]);
+    RunInfo.Origin origin = info.origin();
+    events.add(new Applied.Ended(info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
+    if (!origin.schedule().isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
+      endedOfSchedules.add(info);
+    }
+    if (origin.queued() != null) {
+      endedOfQueues.add(new EndOfQueued(info, waited, status == RunStatus.CONTINUED_AS_NEW));
+    }
+    if (origin.parent() != RunInfo.Origin.NOBODY) {
+      delete(keys.child(origin.parentSlot(), origin.parent(), info));
+      OpenRun parent = parent(origin);
+      if (parent != null) {
+        touch(parent);
+        events.add(new Applied.ChildOver(parent.info, info.workflowId()));
+      }
+    }
+  }
+
+  /** Returns the scheduled runs that have finished since the previous call. */
+  public List<RunInfo> takeEndedOfSchedules() {
+    List<RunInfo> taken = endedOfSchedules;
+    if (!taken.isEmpty()) {
+      endedOfSchedules = new ArrayList<>();
+    }
+    return taken;
+  }
+
+  /** Returns the runs started through a queue that have finished since the previous call. */
+  public List<EndOfQueued> takeEndedOfQueues() {
+    List<EndOfQueued> taken = endedOfQueues;
+    if (!taken.isEmpty()) {
+      endedOfQueues = new ArrayList<>();
+    }
+    return taken;
+  }
+
+  /**
+   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted or finished too
+   * recently, and children whose parent is open and may still read their result.
+   *
+   * @return the numbers of the deleted runs
+   */
+  public List<Long> forget(Command.Forget f) {
+    List<Long> removed = new ArrayList<>();
+    for (Command.Ref ref : f.runs()) {
+      RunHead head = headOrNull(ref.slot(), ref.run());
+      if (head == null || !head.status().ended() || head.endedMs() >= f.endedBeforeMs()) {
+        continue;
+      }
+      RunInfo info = Stored.info(ref.run(), present(keys.info(ref.slot(), ref.run())));
+      if (f.keepAwaited() && head.status() != RunStatus.CONTINUED_AS_NEW && mayBeAwaited(info) || hasFamily(info)) {
+        continue;
+      }
+      if (isNewest(info)) {
+        byte[] id = keys.id(info.workflowId());
+        delete(id);
+        ids.remove(id);
+      }
+      removed.add(ref.run());
+      // If this batch changed the run, it may have pending writes that a scan does not see.
+      boolean unwritten = changed.remove(ref.run()) != null;
+      batch.delete(keys.ended(ref.slot(), head.endedMs(), ref.run()));
+      deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
+      meta = meta.more(0, -1, 0);
+    }
+    return removed;
+  }
+
+  /**
+   * Whether the newest run of the same ID has inherited this run's children, which find it through this run's number.
+   * This holds even if the newest run has finished, because it may be restarted.
+   */
+  public boolean hasFamily(RunInfo info) {
+    RunInfo newest = info(info.workflowId());
+    return newest != null && newest.origin().family() == info.run();
+  }
+
+  /** Whether the run is a child whose parent is open. */
+  public boolean mayBeAwaited(RunInfo info) {
+    return parent(info.origin()) != null;
+  }
+
+  /** Returns the open run that started or inherited a child, or null if there is none. */
+  private @Nullable OpenRun parent(RunInfo.Origin child) {
+    if (child.parent() == RunInfo.Origin.NOBODY) {
+      return null;
+    }
+    OpenRun parent = open(child.parentSlot(), child.parent());
+    RunInfo known = parent == null ? info(child.parentSlot(), child.parent()) : null;
+    RunInfo newest = known == null ? null : info(known.workflowId());
+    if (newest == null || newest.family() != child.parent() && newest.origin().restartOf() == RunInfo.Origin.NOBODY) {
+      return parent;
+    }
+    return open(newest);
+  }
+}

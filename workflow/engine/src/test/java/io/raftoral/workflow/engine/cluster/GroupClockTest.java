@@ -1,0 +1,170 @@
+package io.raftoral.workflow.engine.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+public class GroupClockTest {
+  private static final long NOON = 1_800_000_000_000L;
+  private static final long DAY = 86_400_000;
+
+  private final Times times = new Times();
+  private final GroupClock clock = new GroupClock(times);
+
+  /** A wall clock that can be set, and time that passes when the test says so. */
+  public static final class Times implements EngineRuntime {
+    private long wallMs = NOON;
+    private long nanos;
+    private volatile Runnable onLook = () -> {};
+
+    public void pass(long ms) {
+      wallMs += ms;
+      nanos += ms * 1_000_000;
+    }
+
+    @Override
+    public long nowMs() {
+      return wallMs;
+    }
+
+    @Override
+    public long nanoTime() {
+      onLook.run();
+      return nanos;
+    }
+
+    @Override
+    public long randomLong() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public EngineThread spawn(String name, Runnable body) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void park() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Cancellable schedule(long delayMs, Runnable task) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void background(Runnable task) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  @Test
+  void itFollowsTheWallClockForward() {
+    times.pass(1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+    times.wallMs += DAY;
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + DAY);
+  }
+
+  @Test
+  void aClockThatIsAheadGoesATenthSlowerUntilItFits() {
+    clock.applied(NOON + 10_000);
+    assertThat(clock.aheadMs()).isEqualTo(10_000);
+    long before = clock.nowMs();
+    for (int second = 1; second <= 100; second++) {
+      // However often it is looked at.
+      for (int part = 0; part < 1_000; part += 1 + second % 7) {
+        times.pass(1 + second % 7);
+        assertThat(clock.nowMs()).isBetween(before, before + 1 + second % 7);
+        before = clock.nowMs();
+      }
+    }
+    assertThat(clock.aheadMs()).isLessThan(10);
+    times.pass(1_000);
+    assertThat(clock.nowMs()).isEqualTo(times.wallMs);
+  }
+
+  @Test
+  void itNeverGoesBackWhenTheWallClockIsSetBack() {
+    times.pass(1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+    times.wallMs -= DAY;
+    times.pass(1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_900);
+  }
+
+  @Test
+  void aNodeThatDoubtsItsClockGoesOnFromWhatWasApplied() {
+    times.wallMs = NOON + 31 * DAY;
+    GroupClock doubted = new GroupClock(times);
+    doubted.applied(NOON);
+    doubted.compare();
+    times.pass(1_000);
+    assertThat(doubted.nowMs()).isEqualTo(NOON + 1_000);
+    doubted.follow(-31 * DAY);
+    times.pass(1_000);
+    assertThat(doubted.nowMs()).isEqualTo(NOON + 2_000);
+    doubted.follow(0);
+    assertThat(doubted.nowMs()).isEqualTo(times.wallMs);
+  }
+
+  @Test
+  void inANewGroupItIsSetRightBeforeAnythingIsApplied() {
+    clock.compare();
+    clock.follow(-31 * DAY);
+    assertThat(clock.nowMs()).isEqualTo(NOON - 31 * DAY);
+  }
+
+  @Test
+  void aLeapWaitsUntilOtherClocksWereAsked() {
+    clock.applied(NOON);
+    clock.compare();
+    clock.follow(0);
+    times.pass(1_000);
+    times.wallMs += DAY;
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+    times.pass(1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 2_000);
+    clock.follow(-DAY);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 2_000);
+    clock.follow(0);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 2_000 + DAY);
+  }
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack() throws InterruptedException {
+    CompletableFuture<Boolean> inside = new CompletableFuture<>();
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    times.pass(5);
+    times.onLook =
+        () -> {
+          if (inside.complete(true)) {
+            goesOn.join();
+          }
+        };
+    Thread reader = Thread.ofVirtual().start(clock::nowMs);
+    inside.join();
+
+    clock.applied(NOON + 1_000);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+    goesOn.complete(true);
+    reader.join();
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
+  }
+
+  @Test
+  void readingItManyTimesAMillisecondChangesNothingOfItsPace() {
+    clock.applied(NOON + 1_000);
+    for (int look = 1; look <= 10_000; look++) {
+      times.nanos = look * 100_000L;
+      times.wallMs = NOON + look / 10;
+      var _ = clock.nowMs();
+    }
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + 1_000 - 1_000 / GroupClock.SLOWER);
+  }
+}

@@ -1,0 +1,71 @@
+package io.raftoral.workflow.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.cluster.GroupClockTest;
+import io.raftoral.workflow.engine.lifecycle.Watchdog;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What is counted of replicas that do not go on. */
+class BlockageTest {
+  private static final RunProblem LOOPS = RunProblem.of(RunProblem.Kind.STUCK, "it loops");
+  private static final RunProblem UNKNOWN = RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "no such type");
+
+  private final GroupClockTest.Times times = new GroupClockTest.Times();
+  private final Watchdog watchdog = new Watchdog(counting(), List.of());
+  private final Watchdog.Blockage blockage = watchdog.new Blockage(new RunInfo(1, 0, "w", "type", 1, new byte[0], 0));
+
+  /** Counting needs nothing else. */
+  @SuppressWarnings("NullAway")
+  private RunServices counting() {
+    return new RunServices(
+        EngineConfig.of("test", "n1", 1), times, null, null, null, null, null, null, null, null, NodeListener.NONE, new GroupClock(times), null, null, null, null, null);
+  }
+
+  @Test
+  void aThreadIsStuckUntilItMoves() {
+    assertThat(blockage.stuck(LOOPS)).isTrue();
+    assertThat(blockage.stuck(LOOPS)).isFalse();
+    assertThat(watchdog.stuck()).isEqualTo(1);
+
+    blockage.stuck(null);
+    assertThat(watchdog.stuck()).isZero();
+  }
+
+  @Test
+  void theFirstReplicaThatIsBlockedSaysForHowLong() {
+    Watchdog.Blockage second = watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
+    times.pass(5);
+    blockage.block(UNKNOWN);
+    times.pass(2);
+    second.block(UNKNOWN);
+    times.pass(3);
+    assertThat(watchdog.longestBlockedMs()).isEqualTo(5);
+
+    blockage.clear();
+    assertThat(watchdog.longestBlockedMs()).isEqualTo(3);
+    second.end();
+    assertThat(watchdog.longestBlockedMs()).isZero();
+  }
+
+  @Test
+  void whatIsFoundAfterTheEndCountsNoMore() {
+    blockage.stuck(LOOPS);
+    blockage.block(UNKNOWN);
+    blockage.end();
+    assertThat(watchdog.blocked()).isZero();
+
+    assertThat(blockage.stuck(LOOPS)).isFalse();
+    blockage.block(UNKNOWN);
+
+    assertThat(blockage.problem()).isNull();
+    assertThat(watchdog.stuck()).isZero();
+    assertThat(watchdog.blocked()).isZero();
+  }
+}

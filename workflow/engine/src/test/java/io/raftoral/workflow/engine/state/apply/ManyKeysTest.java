@@ -1,0 +1,295 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.QueueKeys;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.queue.EffectPlaces;
+import io.raftoral.workflow.engine.state.queue.LiveKey;
+import io.raftoral.workflow.engine.state.queue.LiveKeys;
+import io.raftoral.workflow.engine.state.queue.LiveQueue;
+import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Queues with more keys, turns and tickets than the applier keeps in memory. One applier takes each command alone. Another one takes them
+ * in batches, is opened anew after some, and has to come to the same state.
+ */
+class ManyKeysTest {
+  private static final long NOW_MS = 1_000;
+  private static final Holder HOLDER = new Holder(1, 1);
+
+  private final KeyLayout keys = new KeyLayout(1);
+  private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
+  private final MemoryStateStore otherStore = new MemoryStateStore(new MemoryDisk());
+  private final Applier single = new Applier(keys, store);
+  private Applier batched = new Applier(keys, otherStore);
+  private final List<Committed> batch = new ArrayList<>();
+  private final Random random = new Random(1);
+  private long index;
+
+  /** The key of each effect that has asked and not given back, by number. */
+  private final Map<Long, String> asked = new HashMap<>();
+
+  /** Those of them that have places, in the order in which they got them. */
+  private final Deque<Long> given = new ArrayDeque<>();
+
+  private long numbers;
+
+  @BeforeEach
+  void knowsQueues() {
+    apply(new Command.Raise(NOW_MS, Format.NEWEST, "id"));
+  }
+
+  @AfterEach
+  void bothHaveTheSameState() {
+    batched.apply(batch);
+    assertThat(StateImage.digest(keys, otherStore)).isEqualTo(StateImage.digest(keys, store));
+  }
+
+  private void apply(Command command) {
+    Committed entry = new Committed.Commands(++index, 1, List.of(CommandCodec.encode(command)));
+    for (Applied event : single.apply(List.of(entry))) {
+      if (event instanceof Applied.PlaceGiven place && place.given()) {
+        given.add(place.number());
+      }
+    }
+    batch.add(entry);
+    if (random.nextInt(20) == 0) {
+      batched.apply(batch);
+      batch.clear();
+      batched = random.nextInt(10) == 0 ? new Applier(keys, otherStore) : batched;
+    }
+  }
+
+  /** Everything so far has to be read from the store again. */
+  private void reopen() {
+    batched.apply(batch);
+    batch.clear();
+    batched = new Applier(keys, otherStore);
+  }
+
+  private void put(QueueLimits limits) {
+    apply(new Command.PutQueue(NOW_MS, new Request.PutQueue("q", limits, false, "r" + index)));
+  }
+
+  private void change(Request.ChangeQueue.Kind kind) {
+    apply(new Command.ChangeQueue(NOW_MS, new Request.ChangeQueue("q", kind, "r" + index)));
+  }
+
+  private long ask(String key) {
+    asked.put(++numbers, key);
+    apply(new Command.AskPlace(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.Ref(99, 1), "e", List.of()));
+    return numbers;
+  }
+
+  private void giveBack(long number) {
+    asked.remove(number);
+    given.remove(number);
+    apply(new Command.ReturnPlace(NOW_MS, HOLDER, List.of(number)));
+  }
+
+  private void start(String id, String key) {
+    Command.Start start = new Command.Start(NOW_MS, id, "t", 1, new byte[] {'1'}, 500_000, Map.of());
+    apply(new Command.StartAgain(start, id, IdReuse.NEVER, "", new byte[] {'1'}, false, QueueEntry.in("q").withKey(key)));
+  }
+
+  /** Gives places back until nobody has one. Returns who has had them. */
+  private List<Long> drain() {
+    List<Long> order = new ArrayList<>();
+    while (!given.isEmpty()) {
+      assertThat(given.stream().map(asked::get)).doesNotHaveDuplicates();
+      order.add(given.getFirst());
+      giveBack(order.getLast());
+    }
+    return order;
+  }
+
+  /** How many keys of the store belong to the queue, beside its own record. */
+  private int recordsOfTheQueue() {
+    int[] records = {0};
+    QueueKeys of = keys.ofQueue("q");
+    store.scan(of.ticket(0), of.numberedKeys().to(), (key, value) -> ++records[0] > 0);
+    return records[0];
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, LiveQueue.MAX_KNOWN + 20, LiveKeys.MAX_NUMBERED + 50})
+  void keysTakeTurnsAndLeaveNothingBehind(int count) {
+    put(QueueLimits.atMost(2).withRunningPerKey(1));
+    for (int i = 0; i < 2 * count; i++) {
+      ask("key-" + i % count);
+    }
+
+    assertThat(drain()).isEqualTo(LongStream.rangeClosed(1, 2L * count).boxed().toList());
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
+    put(QueueLimits.NONE);
+    List<Long> former = LongStream.range(0, EffectPlaces.MAX_KEPT + 50).mapToObj(i -> ask("former-" + i)).toList();
+    change(Request.ChangeQueue.Kind.DELETE);
+    put(QueueLimits.atMost(1));
+    long first = ask("first");
+    long second = ask("second");
+
+    former.forEach(this::giveBack);
+
+    assertThat(given).containsExactly(first);
+    assertThat(drain()).containsExactly(first, second);
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void whatADeadProcessHasAskedForGoesInParts() {
+    put(QueueLimits.atMost(1));
+    for (int i = 0; i < 2 * QueueState.MAX_AT_ONCE + 10; i++) {
+      ask("");
+    }
+    StateReader reader = new StateReader(keys, store);
+    for (int left : new int[] {QueueState.MAX_AT_ONCE + 10, 10, 0}) {
+      apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
+      assertThat(reader.placesAskedBy(HOLDER)).hasSize(left);
+    }
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void aProcessThatIsAbsentKeepsWhatItMayUseForAsLongAsItWasToldThoughTheQueueSaysLessByNow() {
+    put(QueueLimits.atMost(1));
+    long running = ask("");
+    ask("");
+    ask("");
+    long laterMs = NOW_MS + 10_000;
+    apply(new Command.PutQueue(laterMs, new Request.PutQueue("q", QueueLimits.atMost(2).withKeptFor(Duration.ofSeconds(5)), false, "less")));
+    StateReader reader = new StateReader(keys, store);
+
+    apply(new Command.LosePlaces(laterMs + 1_999, List.of(HOLDER)));
+    assertThat(reader.placesAskedBy(HOLDER)).hasSize(3);
+    for (long atMs : new long[] {laterMs + 2_000, NOW_MS + 59_999}) {
+      apply(new Command.LosePlaces(atMs, List.of(HOLDER)));
+      assertThat(reader.placesAskedBy(HOLDER)).containsOnlyKeys(running);
+    }
+    apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
+    assertThat(reader.placesAskedBy(HOLDER)).isEmpty();
+  }
+
+  @Test
+  void aLongLineKeepsItsOrderThoughSomeLeaveIt() {
+    put(QueueLimits.NONE.withRunningPerKey(1));
+    List<Long> line = new ArrayList<>();
+    for (int i = 0; i < 5 * LiveKey.MAX_KNOWN; i++) {
+      line.add(ask("long"));
+      giveBack(ask("other"));
+      if (i % 3 == 2) {
+        giveBack(line.remove(1 + random.nextInt(line.size() - 1)));
+      }
+    }
+
+    assertThat(drain()).isEqualTo(line);
+    assertThat(recordsOfTheQueue()).isZero();
+  }
+
+  @Test
+  void theRunIsWokenThatSleepsUnderAQuestionWhoeverHasAskedIt() {
+    put(QueueLimits.atMost(1));
+    long first = ask("");
+    long question = ask("");
+    apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
+    RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
+    apply(new Command.Rest(NOW_MS, heir.run(), heir.slot(), 1, single.reader(store).head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
+    apply(new Command.PassPlace(NOW_MS, HOLDER, question, new Command.Ref(7, 7), "late", 0));
+    assertThat(single.meta().asleepRuns()).isOne();
+
+    giveBack(first);
+    assertThat(single.meta().asleepRuns()).isZero();
+  }
+
+  @Test
+  void anEffectThatFindsRoomLeavesOnlyItsPlace() {
+    put(QueueLimits.NONE.withRunningPerKey(1));
+    long first = ask("account");
+
+    assertThat(given).containsExactly(first);
+    assertThat(recordsOfTheQueue()).isOne();
+  }
+
+  @Test
+  void runsAndEffectsOfOneKeyShareItsLimit() {
+    put(QueueLimits.NONE.withRunningPerKey(2));
+    start("run", "account");
+    long first = ask("account");
+    reopen();
+    long second = ask("account");
+    start("later", "account");
+    assertThat(given).containsExactly(first);
+
+    giveBack(first);
+    assertThat(given).containsExactly(second);
+    assertThat(single.waitingRuns()).isOne();
+
+    giveBack(second);
+    assertThat(single.waitingRuns()).isZero();
+  }
+
+  @Test
+  void aLimitForKeysCountsEffectsThatHaveBegunWithoutOne() {
+    put(QueueLimits.NONE);
+    long first = ask("account");
+    long second = ask("account");
+    put(QueueLimits.NONE.withRunningPerKey(1));
+    reopen();
+    long third = ask("account");
+    giveBack(first);
+    assertThat(given).containsExactly(second);
+
+    giveBack(second);
+    assertThat(given).containsExactly(third);
+  }
+
+  @Test
+  void aQueueThatIsMadeAnewDoesNotCountThePlacesOfTheOneBefore() {
+    put(QueueLimits.NONE.withRunningPerKey(1));
+    start("run", "customer");
+    long before = ask("account");
+    change(Request.ChangeQueue.Kind.DELETE);
+    assertThat(recordsOfTheQueue()).isZero();
+
+    put(QueueLimits.NONE.withRunningPerKey(1));
+    long first = ask("account");
+    ask("account");
+    giveBack(before);
+    assertThat(given).containsExactly(first);
+  }
+}

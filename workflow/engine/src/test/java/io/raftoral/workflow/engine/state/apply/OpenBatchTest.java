@@ -1,0 +1,186 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.storage.StateStore;
+import io.raftoral.storage.StorageException;
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class OpenBatchTest {
+  private final KeyLayout keys = new KeyLayout(1);
+  private final MemoryDisk disk = new MemoryDisk();
+  private final MemoryStateStore store = new MemoryStateStore(disk);
+  private final Applier applier = new Applier(keys, store);
+  private final List<StorageException> unwritable = new ArrayList<>();
+  private final OpenBatch open = new OpenBatch(applier, store, unwritable::add);
+  private final StateReader reader = applier.reader(open.store());
+  private final long writesAtFirst = disk.writes();
+  private int index;
+
+  private static byte[] start(String id, int inputBytes) {
+    return CommandCodec.encode(new Command.Start(1, id, "t", 1, new byte[inputBytes], RunInfo.Origin.NO_DEADLINE, Map.of()));
+  }
+
+  private void apply(byte[]... commands) {
+    Committed.Commands entry = new Committed.Commands(++index, 1, List.of(commands));
+    open.apply(List.of(entry), entry.sizeBytes(), false);
+    open.writeIfLarge();
+  }
+
+  private void startNext() {
+    apply(start("w" + (index + 1), 1));
+  }
+
+  private long writes() {
+    return disk.writes() - writesAtFirst;
+  }
+
+  @Test
+  void whatNobodyReadsIsNotWritten() {
+    for (int i = 0; i < 100; i++) {
+      startNext();
+    }
+
+    assertThat(writes()).isZero();
+    assertThat(reader.awake()).hasSize(100);
+    assertThat(writes()).isOne();
+  }
+
+  @Test
+  void everyWayToTheStoreLeadsToAllThatWasApplied() {
+    KeyLayout.Range all = keys.group();
+    List<Consumer<StateStore>> ways =
+        List.of(
+            current -> current.get(keys.meta()),
+            current -> current.scan(all.from(), all.to(), (key, value) -> false),
+            current -> current.scanBackwards(all.from(), all.to(), (key, value) -> false),
+            current -> current.leap(all.from(), all.to(), (key, value) -> null),
+            current -> current.view().close(),
+            StateStore::flush);
+    for (Consumer<StateStore> way : ways) {
+      for (int i = 0; i <= OpenBatch.AFTER_A_READ; i++) {
+        startNext();
+      }
+      assertThat(new Applier(keys, store).applied().index()).isLessThan(index);
+
+      way.accept(open.store());
+
+      assertThat(new Applier(keys, store).applied().index()).isEqualTo(index);
+    }
+  }
+
+  @Test
+  void whileThereAreReadersEachBatchIsWrittenAtOnce() {
+    var _ = reader.roster();
+    for (int i = 0; i < 2 * OpenBatch.AFTER_A_READ; i++) {
+      startNext();
+    }
+
+    assertThat(writes()).isEqualTo(OpenBatch.AFTER_A_READ);
+  }
+
+  @Test
+  void aBatchEndsWhenItHasManyBytes() {
+    apply(start("a", (int) OpenBatch.MAX_BYTES / 2));
+    assertThat(writes()).isZero();
+
+    apply(start("b", (int) OpenBatch.MAX_BYTES / 2));
+
+    assertThat(writes()).isOne();
+  }
+
+  @Test
+  void aBatchEndsWhenItHasManyKeys() {
+    for (int i = 0; i < 1_000; i++) {
+      startNext();
+    }
+
+    assertThat(writes()).isBetween(1L, 5L);
+  }
+
+  @Test
+  void aBatchEndsWhenSmallCommandsHaveWrittenLargeValues() {
+    ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
+    Schedule.Progress due = new Schedule.Progress(false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of());
+    Schedule schedule = new Schedule("s", "t", new byte[300_000], timing, OverlapPolicy.ALLOW, RunInfo.Origin.NO_DEADLINE, Map.of(), 0, due);
+    apply(CommandCodec.encode(new Command.CreateSchedule(1, schedule, "r")));
+
+    for (long dueMs = 1; dueMs <= 10; dueMs++) {
+      apply(CommandCodec.encode(new Command.ScheduleDue(dueMs, "s", dueMs, dueMs + 1, 1)));
+    }
+
+    assertThat(applier.meta().openRuns()).isEqualTo(10);
+    assertThat(writes()).isGreaterThan(2);
+  }
+
+  @Test
+  void anEntryThatWasAppliedInPartIsNeverWritten() {
+    startNext();
+    assertThatThrownBy(() -> apply(start("half", 1), new byte[] {8, 99})).isInstanceOf(UnknownCommandException.class);
+
+    assertThatThrownBy(() -> reader.info("w1")).isInstanceOf(StorageException.class);
+    assertThatThrownBy(() -> open.store().flush()).isInstanceOf(StorageException.class);
+    assertThat(writes()).isZero();
+  }
+
+  @Test
+  void aReaderThatCannotWriteTheBatchIsNotShownAnOlderState() {
+    List<StorageException> told = new ArrayList<>();
+    StateReader watched = applier.reader(open.store(told::add));
+    startNext();
+    disk.failWrites(StorageException.Kind.FULL);
+
+    assertThatThrownBy(() -> watched.info("w1")).isInstanceOf(StorageException.class);
+    disk.repair();
+    assertThatThrownBy(watched::awake).isInstanceOf(StorageException.class);
+    assertThat(told).hasSize(2);
+    assertThat(unwritable).as("what stops the node").singleElement().extracting(StorageException::kind).isEqualTo(StorageException.Kind.FULL);
+  }
+
+  @Test
+  void anotherThreadFindsWhateverItHasHeardOf() throws Exception {
+    int runs = 3_000;
+    AtomicInteger told = new AtomicInteger();
+    FutureTask<Integer> reading =
+        new FutureTask<>(
+            () -> {
+              int missing = 0;
+              for (int heard = told.get(); heard < runs; heard = told.get()) {
+                missing += heard > 0 && reader.info("w" + heard) == null ? 1 : 0;
+                // Long enough for the batch to stay open again.
+                while (told.get() < Math.min(runs, heard + 2 * OpenBatch.AFTER_A_READ)) {
+                  Thread.onSpinWait();
+                }
+              }
+              return missing;
+            });
+    Thread.ofPlatform().daemon().start(reading);
+    while (index < runs) {
+      startNext();
+      told.set(index);
+    }
+
+    assertThat(reading.get()).isZero();
+    assertThat(reader.awake()).hasSize(runs);
+  }
+}

@@ -1,0 +1,157 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Result;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Steps change a run without its head being written: its journal tells where it stands. */
+class StepsTest {
+  private static final Author AUTHOR = new Author(1, 1);
+  private static final RunInfo RUN =
+      new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, "1".getBytes(StandardCharsets.UTF_8), 100);
+  private static final Command START = new Command.Start(100, "w", "type", 1, RUN.input());
+
+  private final KeyLayout keys = new KeyLayout(1);
+  private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
+  private final Applier applier = new Applier(keys, store);
+  private final StateReader reader = new StateReader(keys, store);
+  private long index;
+
+  private static Command checkpoint(long first, Outcome... outcomes) {
+    List<ByteString> encoded =
+        Stream.of(outcomes).map(outcome -> ByteString.copyFrom(outcome.encode())).toList();
+    return new Command.Checkpoint(200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, first, encoded);
+  }
+
+  private static Outcome assigned() {
+    return new Outcome.Assigned("a", value());
+  }
+
+  private static Outcome effect() {
+    return new Outcome.EffectDone("e", 1, value());
+  }
+
+  private static Result value() {
+    return new Result.Value("5".getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static Command intent(long position) {
+    return new Command.Intent(200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, position);
+  }
+
+  private static Command rest(long revision) {
+    return new Command.Rest(300, RUN.run(), RUN.slot(), 1, revision, 900, List.of());
+  }
+
+  private void apply(Command... commands) {
+    applier.apply(List.of(entry(++index, commands)));
+  }
+
+  private static Committed entry(long index, Command... commands) {
+    return new Committed.Commands(index, 1, Stream.of(commands).map(CommandCodec::encode).toList());
+  }
+
+  @Test
+  void stepsLeaveTheStoredHeadAndItsReadersSeeThem() {
+    apply(START);
+    byte[] stored = store.get(keys.head(RUN.slot(), RUN.run()));
+
+    apply(checkpoint(1, assigned(), assigned()));
+    apply(checkpoint(3, effect()));
+
+    BranchHead main = new BranchHead(4, AUTHOR, null, BranchHead.NO_TIMER);
+    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Asks.NONE, List.of(), "", List.of());
+    assertThat(store.get(keys.head(RUN.slot(), RUN.run()))).isEqualTo(stored);
+    assertThat(reader.head(RUN)).isEqualTo(expected);
+    assertThat(reader.awake()).containsEntry(RUN, expected);
+    List<RunHead> listed = new ArrayList<>();
+    reader.runs(0, 0, (info, head) -> listed.add(head));
+    assertThat(listed).containsExactly(expected);
+  }
+
+  @Test
+  void whatChangesOtherwiseIsAddedToTheStepsBeforeIt() {
+    apply(START, checkpoint(1, effect()));
+    apply(new Command.Signal(250, "w", "request", "name", RUN.input(), false));
+    apply(checkpoint(2, effect()));
+
+    RunHead head = reader.head(RUN);
+    assertThat(head.asks().signals()).isEqualTo(1);
+    assertThat(head.main().next()).isEqualTo(3);
+    assertThat(head.revision()).isEqualTo(3);
+
+    apply(rest(3));
+    assertThat(reader.head(RUN).asleep()).isTrue();
+    assertThat(reader.head(RUN).main()).isEqualTo(head.main());
+
+    apply(checkpoint(3, effect()));
+    assertThat(reader.head(RUN).asleep()).as("woken").isFalse();
+    assertThat(reader.head(RUN).main().next()).isEqualTo(4);
+  }
+
+  @Test
+  void aRunThatIsReadAgainGoesOnWhereItsStepsHaveEnded() {
+    apply(START, checkpoint(1, effect()), intent(2), checkpoint(2, effect()), checkpoint(3, assigned()));
+
+    Applier reopened = new Applier(keys, store);
+    List<Applied> events = reopened.apply(List.of(entry(++index, checkpoint(4, effect()))));
+
+    assertThat(events).singleElement().isInstanceOf(Applied.Advanced.class);
+    assertThat(reader.head(RUN).checkpoints()).isEqualTo(4);
+  }
+
+  @Test
+  void howEntriesAreCutIntoBatchesMakesNoDifferenceToTheState() {
+    List<Command> commands =
+        List.of(
+            START,
+            checkpoint(1, effect()),
+            new Command.Signal(250, "w", "request", "name", RUN.input(), false),
+            checkpoint(2, effect()),
+            checkpoint(3, assigned()),
+            rest(4),
+            checkpoint(4, new Outcome.TimerSet(50, 300)),
+            checkpoint(5, new Outcome.TimerFired(300)),
+            intent(6),
+            checkpoint(6, effect()));
+    String expected = null;
+    for (int cuts = 0; cuts < 1 << commands.size() - 1; cuts++) {
+      MemoryStateStore each = new MemoryStateStore(new MemoryDisk());
+      Applier cut = new Applier(keys, each);
+      List<Committed> batch = new ArrayList<>();
+      for (int i = 0; i < commands.size(); i++) {
+        batch.add(entry(i + 1, commands.get(i)));
+        if ((cuts & 1 << i) != 0 || i == commands.size() - 1) {
+          cut.apply(batch);
+          batch.clear();
+        }
+      }
+      String digest = StateImage.digest(keys, each).sha256();
+      expected = expected == null ? digest : expected;
+      assertThat(digest).as("cut as in %s", Integer.toBinaryString(cuts)).isEqualTo(expected);
+      assertThat(new StateReader(keys, each).head(RUN).main().next()).isEqualTo(7);
+    }
+  }
+}

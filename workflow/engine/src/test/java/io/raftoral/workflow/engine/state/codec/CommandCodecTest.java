@@ -1,0 +1,102 @@
+package io.raftoral.workflow.engine.state.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class CommandCodecTest {
+  private static final byte[] INPUT = {'1'};
+
+  private static void survives(Command command) {
+    assertThat(decodeAmongOthers(CommandCodec.encode(command))).isEqualTo(command);
+  }
+
+  private static Schedule schedule(ScheduleTiming timing, OverlapPolicy overlap, Schedule.Progress progress) {
+    return new Schedule("nightly", "report", INPUT, timing, overlap, 60_000, Map.of("tenant", "blue"), 5, progress);
+  }
+
+  @Test
+  void schedulesAreReadAsTheyWereWritten() {
+    ScheduleTiming cron = ScheduleTiming.cron("0 3 * * *", ZoneId.of("Europe/Berlin"));
+    ScheduleTiming every = ScheduleTiming.every(Duration.ofMinutes(5));
+    Schedule.Progress far = new Schedule.Progress(true, 7, 2, 6, "nightly@x", 4, 3, List.of(1L, 2L), 5, List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)));
+    for (OverlapPolicy overlap : OverlapPolicy.values()) {
+      survives(new Command.CreateSchedule(1, schedule(cron, overlap, Schedule.Progress.NONE), "r"));
+      survives(new Command.CreateSchedule(1, schedule(every, overlap, far), "r"));
+      survives(new Command.CreateSchedule(1, schedule(every, overlap, far), "r", true, "3f-1"));
+    }
+  }
+
+  @Test
+  void changesOfSchedulesAreReadAsTheyWereWritten() {
+    for (Command.ScheduleAction action : Command.ScheduleAction.values()) {
+      survives(new Command.ChangeSchedule(1, "nightly", "r", action, Schedule.NEVER, List.of(), 0, ""));
+      survives(new Command.ChangeSchedule(1, "nightly", "r", action, 9, List.of(3L, 4L), 2, "3f-1"));
+    }
+    survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
+    survives(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
+    survives(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3));
+    survives(new Command.RetimeSchedule(1, "nightly", 8, 9));
+    survives(new Command.RetimeSchedule(1, "nightly", 8, Schedule.NEVER));
+  }
+
+  @Test
+  void restartsAreReadAsTheyWereWritten() {
+    ByteString outcome = ByteString.copyFromUtf8("outcome");
+    List<Command.Restart.Part> parts =
+        List.of(
+            new Command.Restart.Part(BranchPath.MAIN, List.of(outcome)),
+            new Command.Restart.Part(BranchPath.MAIN.child(3, 1), List.of()));
+    InboxEntry signal = new InboxEntry(1, "r", "go", INPUT, true);
+    Command.Restart restart = new Command.Restart(1, "w", 7, 2, parts, List.of(signal), 3, "f");
+    assertThat(decodeAmongOthers(CommandCodec.encode(restart))).usingRecursiveComparison().isEqualTo(restart);
+  }
+
+  @Test
+  void progressIsReadAsItWasWritten() {
+    Command.Progress progress = new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), 4, 5, 6, INPUT);
+    assertThat(decodeAmongOthers(CommandCodec.encode(progress))).usingRecursiveComparison().isEqualTo(progress);
+  }
+
+  @Test
+  void announcementsAndForgettingAreReadAsTheyWereWritten() {
+    survives(new Command.Announce(1, new Command.NodeTypes(3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))), "r"));
+    survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
+    survives(new Command.Forget(1, 2, true, List.of(new Command.Ref(4, 5)), List.of(new Command.Ref(6, 7))));
+  }
+
+  @Test
+  void whatSideEffectsAskOfQueuesIsReadAsItWasWritten() {
+    Holder holder = new Holder(3, 1L << 40);
+    survives(new Command.AskPlace(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.Ref(4, 5), "charge", List.of(5L, 6L)));
+    survives(new Command.ReturnPlace(1, holder, List.of(7L, 8L)));
+    survives(new Command.PassPlace(1, holder, 7, new Command.Ref(5, 9), "charge", 12));
+    survives(new Command.KeepPlaces(1, holder));
+    survives(new Command.LosePlaces(1, List.of(holder)));
+    survives(new Command.QueueDue(1, List.of("bank", "mail")));
+  }
+
+  /** As it lies in an entry. */
+  private static Command decodeAmongOthers(byte[] encoded) {
+    byte[] entry = new byte[encoded.length + 5];
+    Arrays.fill(entry, (byte) 0xff);
+    System.arraycopy(encoded, 0, entry, 2, encoded.length);
+    return CommandCodec.decode(entry, 2, encoded.length);
+  }
+}

@@ -1,0 +1,172 @@
+package io.raftoral.workflow.engine.state.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.UnknownCommandException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.assertj.core.api.recursive.comparison.RecursiveComparisonConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What is written and read by hand, against protoc's classes. */
+class StepCodecTest {
+  private static final int TRIES = 2_000;
+
+  /** Field 99 with the value 1. No message has it, so one that begins with it is read by protoc's classes. */
+  private static final ByteString UNKNOWN_FIELD = ByteString.fromHex("980601");
+
+  /** Or each byte would be compared as an object, which takes a hundred times as long. */
+  private static final RecursiveComparisonConfiguration BYTES_AT_ONCE =
+      RecursiveComparisonConfiguration.builder().withEqualsForType(Arrays::equals, byte[].class).build();
+
+  private final Random random = new Random(1);
+
+  /** Of any length as a varint, and often 0. */
+  private long number() {
+    return random.nextInt(4) == 0 ? 0 : random.nextLong() >>> 1 + random.nextInt(63);
+  }
+
+  private String text() {
+    return List.of("", "a", "größe", "\uD83D\uDE00", "x".repeat(200)).get(random.nextInt(5));
+  }
+
+  private byte[] bytes() {
+    byte[] bytes = new byte[List.of(0, 1, 20, 125, 130, 20_000).get(random.nextInt(6))];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+
+  private List<ByteString> outcomes() {
+    return Stream.generate(() -> ByteString.copyFrom(bytes())).limit(random.nextInt(3)).toList();
+  }
+
+  private Command command() {
+    long timeMs = random.nextBoolean() ? number() : -number();
+    if (random.nextBoolean()) {
+      BranchPath branch = random.nextBoolean() ? BranchPath.MAIN : BranchPath.MAIN.child(random.nextInt(9), random.nextInt(9));
+      return new Command.Checkpoint(timeMs, number(), random.nextInt(3) * 2_000, branch, new Author(number(), number()), number(), number(), outcomes());
+    }
+    return new Command.AskPlace(
+        timeMs, new Holder(number(), number()), number(), new QueueEntry("q", text(), 1 + random.nextInt(9), ""),
+        new Command.Ref(number(), random.nextInt(3) * 2_000), text(), Stream.generate(this::number).limit(random.nextInt(3)).toList());
+  }
+
+  private Outcome outcome() {
+    Result value = new Result.Value(bytes());
+    return random.nextBoolean()
+        ? new Outcome.Assigned(text(), value)
+        : new Outcome.EffectDone(text(), random.nextInt(200), value, bytes(), bytes(), Map.of());
+  }
+
+  private static Command commandByProtoc(ByteString bytes) {
+    byte[] all = UNKNOWN_FIELD.concat(bytes).toByteArray();
+    return CommandCodec.decode(all, 0, all.length);
+  }
+
+  private static Outcome outcomeByProtoc(ByteString bytes) {
+    return Outcome.decode(UNKNOWN_FIELD.concat(bytes));
+  }
+
+  private static void isAsProtocWrites(Parser<? extends MessageLite> parser, byte[] bytes) throws InvalidProtocolBufferException {
+    assertThat(parser.parseFrom(bytes).toByteArray()).isEqualTo(bytes);
+  }
+
+  @Test
+  void commandsAreWrittenAndReadAsProtocsClassesDo() throws InvalidProtocolBufferException {
+    for (int i = 0; i < TRIES; i++) {
+      Command command = command();
+      byte[] bytes = CommandCodec.encode(command);
+
+      isAsProtocWrites(WorkflowProto.Command.parser(), bytes);
+      assertThat(commandByProtoc(ByteString.copyFrom(bytes))).isEqualTo(command);
+      assertThat(StepCodec.command(ByteString.copyFrom(bytes))).isEqualTo(command);
+    }
+  }
+
+  @Test
+  void outcomesAreWrittenAndReadAsProtocsClassesDo() throws InvalidProtocolBufferException {
+    for (int i = 0; i < TRIES / 10; i++) {
+      Outcome outcome = outcome();
+      byte[] bytes = outcome.encode();
+
+      isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
+      assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
+      assertThat(StepCodec.outcome(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
+    }
+  }
+
+  @Test
+  void recordsOfTheJournalAreWrittenAsProtocsClassesDo() {
+    for (int i = 0; i < TRIES; i++) {
+      Author author = new Author(number(), number());
+      long timeMs = number();
+      List<ByteString> outcomes = outcomes();
+      FieldsOut record = StepCodec.record(author, timeMs, outcomes, null);
+      byte[] bytes = new byte[3 + record.sizeBytes()];
+
+      record.write(bytes, 3);
+
+      assertThat(ByteString.copyFrom(bytes).substring(3))
+          .isEqualTo(WorkflowProto.JournalRecord.newBuilder().setBy(Stored.by(author)).setTimeMs(timeMs).addAllOutcome(outcomes).build().toByteString());
+    }
+  }
+
+  /** Cut off, with other bytes near its beginning or end, or followed by more. */
+  private ByteString damaged(byte[] bytes) {
+    int near = random.nextInt(Math.min(bytes.length, 60));
+    int at = random.nextBoolean() ? near : bytes.length - 1 - near;
+    return switch (random.nextInt(4)) {
+      case 0 -> ByteString.copyFrom(Arrays.copyOf(bytes, at));
+      case 1 -> ByteString.copyFrom(bytes).concat(ByteString.copyFrom(bytes, 0, at + 1));
+      default -> {
+        bytes[at] = (byte) (random.nextBoolean() ? random.nextInt(256) : bytes[at] ^ 1 << random.nextInt(8));
+        yield ByteString.copyFrom(bytes);
+      }
+    };
+  }
+
+  private static <T> @Nullable T orRefused(Function<ByteString, @Nullable T> decode, ByteString bytes) {
+    try {
+      return decode.apply(bytes);
+    } catch (UnknownCommandException | ConfigurationException refused) {
+      return null;
+    }
+  }
+
+  @Test
+  void whateverIsReadByHandOfDamagedBytesIsReadAlikeByProtocsClasses() {
+    int read = 0;
+    for (int i = 0; i < 10 * TRIES; i++) {
+      ByteString commandBytes = damaged(CommandCodec.encode(command()));
+      Command command = orRefused(StepCodec::command, commandBytes);
+      if (command != null) {
+        read++;
+        assertThat(command).isEqualTo(commandByProtoc(commandBytes));
+      }
+      ByteString outcomeBytes = damaged(outcome().encode());
+      Outcome outcome = orRefused(StepCodec::outcome, outcomeBytes);
+      if (outcome != null) {
+        assertThat(outcome.encode()).isEqualTo(outcomeByProtoc(outcomeBytes).encode());
+      }
+    }
+    assertThat(read).as("damaged commands that are commands still").isBetween(TRIES, 9 * TRIES);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.raftoral.workflow.engine.state.codec;
+
+import org.jspecify.annotations.NullMarked;
