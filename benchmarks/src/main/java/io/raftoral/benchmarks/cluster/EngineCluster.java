@@ -10,7 +10,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.node.Measured;
+import io.raftoral.workflow.node.MetricsSource;
 import io.raftoral.workflow.node.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -230,7 +230,7 @@ public final class EngineCluster implements AutoCloseable {
 
   /** What a node that runs has counted. */
   public Measurements measurements(String node) {
-    return ((Measured) node(node)).measurements();
+    return ((MetricsSource) node(node)).measurements();
   }
 
   /** What each node that runs has counted. */

@@ -70,7 +70,7 @@ class MonitoringTest {
   /** Values that a node has when something happens that does not in this test. */
   private static Set<String> possible() {
     return Stream.concat(
-            Measurements.refusals().stream(),
+            Measurements.refusalCauses().stream(),
             Stream.concat(Arrays.stream(RunStatus.values()), Arrays.stream(LatencyRecorder.EffectEnd.values()))
                 .map(constant -> constant.name().toLowerCase(Locale.ROOT)))
         .collect(Collectors.toSet());

@@ -6,7 +6,7 @@ import io.raftoral.examples.embed.EmbeddingExample.Order;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.node.Measured;
+import io.raftoral.workflow.node.MetricsSource;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ class CheckoutServiceTest {
     services.put(name, service);
     Field node = CheckoutService.class.getDeclaredField("node");
     node.setAccessible(true);
-    ((Measured) node.get(service)).latencies().tell(this, new ChargeRecorder(name, charges));
+    ((MetricsSource) node.get(service)).latencies().register(this, new ChargeRecorder(name, charges));
     return service;
   }
 
@@ -104,9 +104,9 @@ class CheckoutServiceTest {
     public void commandApplied(long nanos) {}
 
     @Override
-    public void synced(long nanos) {}
+    public void logSynced(long nanos) {}
 
     @Override
-    public void paused(long nanos) {}
+    public void processPaused(long nanos) {}
   }
 }

@@ -110,7 +110,7 @@ public final class ClusterControl {
   public int actsFor(String workflowId) {
     int leader = active();
     WorkflowEngine leading = leader == 0 ? null : engine(leader);
-    Holder owner = leading == null ? null : leading.ownership().owners().holder(KeyLayout.slot(workflowId));
+    Holder owner = leading == null ? null : leading.ownership().owners().owner(KeyLayout.slot(workflowId));
     if (owner == null) {
       return leader;
     }

@@ -3,7 +3,7 @@ package io.raftoral.simulation.cluster;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.engine.owners.Courier;
+import io.raftoral.workflow.engine.owners.PeerChannel;
 import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
 /** What one process asks of others, over the same links as Raft's messages and with their faults. */
-final class SimCourier implements Courier, PeerConnections {
+final class SimCourier implements PeerChannel, PeerConnections {
   private final SimCluster cluster;
   private final SimNetwork network;
   private final World world;
@@ -28,7 +28,7 @@ final class SimCourier implements Courier, PeerConnections {
   }
 
   @Override
-  public CompletableFuture<Answer> ask(long asked, Request.OfOwner request) {
+  public CompletableFuture<Answer> send(long asked, Request.OfOwner request) {
     int to = (int) asked;
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     world.after(

@@ -62,11 +62,11 @@ final class SimGroup implements EngineMachine.Observer {
         machine);
     if (machine instanceof EngineMachine engine) {
       SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
-      engine.engine().courier(courier);
+      engine.engine().peerChannel(courier);
       WatchedGroup watched = new WatchedGroup(cluster, node.id, group, engine.engine());
       node.watched = watched;
       engine.bind(watched);
-      engine.engine().ownership().observe(courier);
+      engine.engine().ownership().observeConnections(courier);
     }
   }
 

@@ -55,7 +55,7 @@ final class WatchedGroup implements Group {
     OwnerTable owners = engine.ownership().owners();
     if (take != null
         && take.term == confirmedTerm
-        && take.slots.stream().anyMatch(slot -> holder.equals(owners.holder(slot)) && owners.epoch(slot) <= take.version)) {
+        && take.slots.stream().anyMatch(slot -> holder.equals(owners.owner(slot)) && owners.epoch(slot) <= take.version)) {
       cluster.checks().violated(Invariant.LEASE, node,
           "no permit for a process while its workflows are handed to others", holder + " gets one");
     }
@@ -65,9 +65,9 @@ final class WatchedGroup implements Group {
   private Map<Holder, BitSet> moved(List<byte[]> commands) {
     Map<Holder, BitSet> moved = new LinkedHashMap<>();
     OwnerTable owners = engine.ownership().owners();
-    for (byte[] bytes : owners.inForce() ? commands : List.<byte[]>of()) {
+    for (byte[] bytes : owners.isInEffect() ? commands : List.<byte[]>of()) {
       for (WorkflowProto.Assign.Part part : assign(bytes).getPartsList()) {
-        BitSet.valueOf(part.getSlots().toByteArray()).stream().forEach(slot -> moved.computeIfAbsent(owners.holder(slot), any -> new BitSet()).set(slot));
+        BitSet.valueOf(part.getSlots().toByteArray()).stream().forEach(slot -> moved.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
       }
     }
     return moved;

@@ -136,7 +136,7 @@ final class Session {
     await("a leader", () -> control.active() != 0);
     WorkflowEngine active = engine(control.active());
     CompletableFuture<?> said =
-        active.requests().execute(new Request.Announce(node, "n" + node, engine(node).views().types(), "announcement-" + node));
+        active.requests().execute(new Request.Announce(node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node));
     await("what node " + node + " can run", said::isDone);
   }
 
@@ -341,7 +341,7 @@ final class Session {
   private void hearDifferences(int node) {
     WorkflowEngine engine = control.engine(node);
     if (engine != null) {
-      engine.reportDivergences(report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
+      engine.setDivergenceReporter(report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
     }
   }
 

@@ -319,7 +319,7 @@ public class VirtualCluster implements AutoCloseable {
       Session session = session();
       for (int node = 1; node <= session.size() && end == null; node++) {
         WorkflowEngine engine = session.control().engine(node);
-        CompletableFuture<RunEnd> known = engine == null ? null : engine.waits().end(id);
+        CompletableFuture<RunEnd> known = engine == null ? null : engine.waits().awaitEnd(id);
         if (known != null && known.isDone() && !known.isCompletedExceptionally()) {
           end = known.join();
         }
@@ -368,7 +368,7 @@ public class VirtualCluster implements AutoCloseable {
     while (true) {
       session.await("a node that is up", () -> session.control().active() != 0);
       int node = session.control().active();
-      CompletableFuture<RunEnd> end = engine(node).waits().end(id);
+      CompletableFuture<RunEnd> end = engine(node).waits().awaitEnd(id);
       session.awaitEnd(id, () -> end.isDone() || session.control().active() != node);
       if (end.isDone() && !end.isCompletedExceptionally()) {
         return end.join();

@@ -105,7 +105,7 @@ final class Chronicle {
     for (long run : fresh) {
       String id = Objects.requireNonNull(ids.get(run));
       Finished finished = finished(engine, id);
-      RunEnd end = engine.waits().end(id).getNow(null);
+      RunEnd end = engine.waits().awaitEnd(id).getNow(null);
       if (end != null && end.run() == run) {
         endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished));
         if (Objects.requireNonNull(engine.views().describe(id)).previous() != 0) {

@@ -94,10 +94,10 @@ final class EffectsInQueue {
     request(command, events, now.groupMs());
     for (Applied event : events) {
       switch (event) {
-        case Applied.HolderSeen seen -> process(seen.holder()).heard(new Moment(seen.seenMs(), now.appliedMs()));
-        case Applied.PlaceGiven answer -> answered(answer, now);
-        case Applied.LendingChanged changed when changed.queue().equals(QueuedWork.PLACES) -> model.lends(changed.lending());
-        case Applied.Rested rested when command.hasRest() -> sleeps(rested.info(), command.getRest());
+        case Applied.HolderHeartbeat seen -> process(seen.holder()).heard(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
+        case Applied.PermitDecision answer -> answered(answer, now);
+        case Applied.PermitReuseChanged changed when changed.queue().equals(QueuedWork.PLACES) -> model.lends(changed.reuse());
+        case Applied.FellAsleep rested when command.hasRest() -> sleeps(rested.info(), command.getRest());
         case Applied.Woken woken -> asleep.remove(woken.info().run());
         case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
         case Applied.Advanced step when hearsOfCancellation(step) -> giveUp(turn -> turn.run == step.info().run());
@@ -131,7 +131,7 @@ final class EffectsInQueue {
       return;
     }
     Question kept = claim(run, question);
-    if (kept == null && events.stream().anyMatch(event -> event instanceof Applied.PlaceGiven place && !place.given() && place.number() == number)) {
+    if (kept == null && events.stream().anyMatch(event -> event instanceof Applied.PermitDecision place && !place.granted() && place.number() == number)) {
       model.refuses(question.id);
       return;
     }
@@ -166,29 +166,29 @@ final class EffectsInQueue {
       giveUp(turn -> turn.givenMs <= nowMs - CLAIMED_WITHIN_MS);
     }
     for (Applied event : events) {
-      if (event instanceof Applied.PlacesLost lost && lost.holder().equals(holder)) {
+      if (event instanceof Applied.PermitsRevoked lost && lost.holder().equals(holder)) {
         process(holder).loses(lost.numbers(), nowMs, keptForMs());
         returns(holder, lost.numbers());
       }
     }
   }
 
-  private void answered(Applied.PlaceGiven answer, Moment now) {
+  private void answered(Applied.PermitDecision answer, Moment now) {
     Question question = of(answer.holder()).get(answer.number());
     if (question == null) {
-      if (answer.given()) {
+      if (answer.granted()) {
         report.violated(Invariant.QUEUES, 0, "places to go to side effects that wait", "" + answer);
       }
       return;
     }
-    if (!answer.given()) {
+    if (!answer.granted()) {
       model.ends(question.id, true);
       returns(answer.holder(), List.of(answer.number()));
       return;
     }
     // A place that was given to a run is told once more, to the process that claims it.
     if (question.givenMs == NOT_GIVEN) {
-      model.lends(question.id, answer.lending());
+      model.lends(question.id, answer.reuse());
       model.begins(question.id, now.groupMs());
     }
     question.givenMs = now.groupMs();

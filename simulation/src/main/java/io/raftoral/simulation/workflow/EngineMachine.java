@@ -80,7 +80,7 @@ public final class EngineMachine implements StateMachine {
   /** Others may have a turn after a read, unless it is the applier's: no thread waits for a lock here. */
   @SuppressWarnings("NullAway") // the engine reads while it is made
   private void looked(byte[] key) {
-    if (engine == null || !engine.isWritingHere()) {
+    if (engine == null || !engine.isCurrentThreadApplying()) {
       runtime.looked(key);
     }
   }

@@ -104,7 +104,7 @@ final class OwnerHistory {
     more.stream().filter(type -> !types.contains(type)).forEach(types::add);
     if (types.size() > before.types.size()) {
       long version = next(term);
-      int length = OwnerTable.SLOTS + types.size() * OwnerTable.SLOTS_OF_TYPE;
+      int length = OwnerTable.SLOTS + types.size() * OwnerTable.SLOTS_PER_TYPE;
       long[] epochs = Arrays.copyOf(before.epochs, length);
       Arrays.fill(epochs, before.epochs.length, length, version);
       tables.put(version, new Table(Arrays.copyOf(before.nodes, length), Arrays.copyOf(before.lives, length), epochs, types));

@@ -117,7 +117,7 @@ final class PoisonEffects {
   }
 
   private void release(int node, WorkflowEngine engine, String workflowId) {
-    RunProblem problem = engine.views().decide(workflowId, true).problem();
+    RunProblem problem = engine.views().resolveBlocked(workflowId, true).problem();
     if (problem != null && isQuarantine(problem.message())) {
       cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " to be released from quarantine", problem.message());
     }

@@ -6,7 +6,7 @@ import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.model.Lending;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ final class QueueModel {
   private final List<Long> begunMs = new ArrayList<>();
 
   private QueueLimits limits = QueueLimits.NONE;
-  private Lending lending = Lending.NOT;
+  private PermitReuse lending = PermitReuse.NONE;
   private boolean paused;
   private boolean draining;
   private String lastPurge = "";
@@ -302,15 +302,15 @@ final class QueueModel {
   }
 
   /** A side effect that waits is about to get its place, and its process may pass that on so. */
-  void lends(String id, Lending lent) {
+  void lends(String id, PermitReuse lent) {
     QueueEntry entry = waiting.get(id);
-    if (entry != null && lent != Lending.NOT && (limits.rate() > 0 || !entry.key().isEmpty() || !waiting.values().stream().allMatch(entry::equals))) {
+    if (entry != null && lent != PermitReuse.NONE && (limits.rate() > 0 || !entry.key().isEmpty() || !waiting.values().stream().allMatch(entry::equals))) {
       violated("no place to be lent with a rate, a key, or past another line", id + " gets one " + lent);
     }
   }
 
   /** From now on this holds for the places that were lent. */
-  void lends(Lending lent) {
+  void lends(PermitReuse lent) {
     lending = lent;
   }
 
@@ -352,13 +352,13 @@ final class QueueModel {
       violated("a purge to end all that wait", purged + " are left");
     } else if (!paused && !isFull() && limits.rate() == 0 && !turns.isEmpty()) {
       violated("workflows to begin when there is room", "none begins of " + turns.keySet());
-    } else if (lending != Lending.NOT && !mayStayLent()) {
+    } else if (lending != PermitReuse.NONE && !mayStayLent()) {
       violated("loans to end with a pause, and to be short while others wait", "places are lent " + lending);
     }
   }
 
   private boolean mayStayLent() {
-    return !paused && (lending == Lending.BRIEFLY || lending == Lending.TO_A_PARTY && turns.size() <= 1 || waiting.isEmpty());
+    return !paused && (lending == PermitReuse.BRIEF || lending == PermitReuse.ONE_BATCH && turns.size() <= 1 || waiting.isEmpty());
   }
 
   // ------------------------------------------------------------------------------------------------- room

@@ -66,7 +66,7 @@ final class QueueWatch {
 
   private List<Long> turnsOf(RunInfo run) {
     RunHead head = applier.reader(store).headOrNull(run.slot(), run.run());
-    return head == null ? List.of() : head.turns();
+    return head == null ? List.of() : head.parkedWaiters();
   }
 
   /** The model of one of the two queues of {@link QueuedWork}. */

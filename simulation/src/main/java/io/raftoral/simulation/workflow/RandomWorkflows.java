@@ -380,9 +380,9 @@ public final class RandomWorkflows implements EngineSetup {
             .withMaxRunMemoryBytes(memory.budgetBytes(lives)))
         .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
-        .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP)
+        .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP_FOREVER)
         .withShadowLagMs(nodeRandom.pick(0, 50, 1_000))
-        .withBusyEffects(world.random("busy." + lives).pick(1, 1, 1, 1_000));
+        .withPermitCacheThreshold(world.random("busy." + lives).pick(1, 1, 1, 1_000));
   }
 
   /** Where queues are looked at, runs always fall asleep within the seconds that their waits take. */

@@ -207,7 +207,7 @@ final class RollingUpgrade {
   }
 
   private void look(int node, WorkflowEngine engine) {
-    NodeTypes own = new NodeTypes(node, "n" + node, engine.views().types());
+    NodeTypes own = new NodeTypes(node, "n" + node, engine.views().announcedTypes());
     if (engine.views().nodes().contains(own)) {
       known.add(node);
       settled.add(node);

@@ -57,10 +57,10 @@ final class RunsInQueue {
       switch (event) {
         case Applied.Advanced advanced -> advanced.entries().forEach(entry -> advanced(entry.outcome()));
         case Applied.Started started when started.created() -> started(command, started);
-        case Applied.Rested rested -> rested(command, rested, nowMs);
+        case Applied.FellAsleep rested -> rested(command, rested, nowMs);
         case Applied.Woken woken -> woken(command, woken.info(), nowMs);
         case Applied.Ended end -> ended(command, end);
-        case Applied.Requested request when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
+        case Applied.RequestHandled request when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
             answered(request, QueueCodec.decode(command.getStartAgain().getQueue()));
         default -> {}
       }
@@ -72,7 +72,7 @@ final class RunsInQueue {
     return schedule != null
         && schedule.id().equals(id)
         && (schedule.overlap() == OverlapPolicy.ALLOW || !model.isOpen(scheduled))
-        && events.stream().anyMatch(Applied.Rescheduled.class::isInstance)
+        && events.stream().anyMatch(Applied.ScheduleChanged.class::isInstance)
         && events.stream().noneMatch(Applied.Started.class::isInstance);
   }
 
@@ -87,8 +87,8 @@ final class RunsInQueue {
 
   private void started(WorkflowProto.Command command, Applied.Started started) {
     String id = started.info().workflowId();
-    if (started.info().origin().previous() != RunInfo.Origin.NOBODY) {
-      if (started.waits()) {
+    if (started.info().origin().previous() != RunInfo.Origin.NO_RUN) {
+      if (started.queued()) {
         model.waitsAgain(id);
       }
       return;
@@ -97,7 +97,7 @@ final class RunsInQueue {
     if (entry == null) {
       return;
     }
-    if (!started.waits()) {
+    if (!started.queued()) {
       report.violated(Invariant.QUEUES, 0, "a workflow to go through its queue", id + " begins without " + entry);
     } else if (children.remove(id) != null) {
       model.takesChild(id, entry);
@@ -120,7 +120,7 @@ final class RunsInQueue {
     return schedule != null && schedule.id().equals(run.origin().schedule()) ? schedule.queue() : children.get(run.workflowId());
   }
 
-  private void rested(WorkflowProto.Command command, Applied.Rested rested, long nowMs) {
+  private void rested(WorkflowProto.Command command, Applied.FellAsleep rested, long nowMs) {
     String id = rested.info().workflowId();
     asleep.add(id);
     if (command.hasRest()) {
@@ -159,8 +159,8 @@ final class RunsInQueue {
     ended.add(id);
   }
 
-  private void answered(Applied.Requested request, QueueEntry entry) {
-    switch (request.reception()) {
+  private void answered(Applied.RequestHandled request, QueueEntry entry) {
+    switch (request.status()) {
       case QUEUE_DRAINS -> model.refusesAsDraining(request.workflowId());
       case QUEUE_FULL -> model.refusesAsFull(request.workflowId());
       case DUPLICATE -> model.refusesAsDuplicate(request.workflowId(), entry);

@@ -226,7 +226,7 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   @Override
-  public void lend(Runnable body) {
+  public void runApplicationCode(Runnable body) {
     if (runsOut) {
       hold();
     }
@@ -244,7 +244,7 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   @Override
-  public void atEffect(EffectRun effect, boolean returned) {
+  public void onEffectBoundary(EffectRun effect, boolean returned) {
     effects.accept(effect, returned);
   }
 
@@ -275,7 +275,7 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   @Override
-  public void background(Runnable task) {
+  public void runInBackground(Runnable task) {
     plan(delays.exponential(BACKGROUND_NANOS), EventKind.DISK_SYNC, () -> engineWorker.add(task));
   }
 
@@ -319,7 +319,7 @@ public final class SimRuntime implements EngineRuntime {
 
   /** Raft's time counts, which is not leapt over. */
   @Override
-  public void pulse(long delayMs, Runnable task) {
+  public void schedulePoll(long delayMs, Runnable task) {
     host.after(delayMs * NANOS_PER_MS, EventKind.WORKFLOW, task);
   }
 

@@ -310,7 +310,7 @@ final class WorkflowClient {
       });
       return;
     }
-    var _ = engine.waits().end(id).whenComplete((end, refused) -> {
+    var _ = engine.waits().awaitEnd(id).whenComplete((end, refused) -> {
       Finished run = end == null || ended != null ? null : finished(engine, node);
       later(() -> {
         if (end != null) {

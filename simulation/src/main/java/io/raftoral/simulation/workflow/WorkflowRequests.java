@@ -196,7 +196,7 @@ final class WorkflowRequests {
               .whenComplete((taken, refused) -> answered(step, mine, refused, null));
           case UPDATE -> engine.requests().execute(new Request.Signal(id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
               .whenComplete((taken, refused) -> answered(step, mine, refused, null));
-          case ANSWER -> (knowsTheRun(engine) ? engine.waits().update(id, updateId(updated)) : nothingYet())
+          case ANSWER -> (knowsTheRun(engine) ? engine.waits().awaitUpdate(id, updateId(updated)) : nothingYet())
               .whenComplete((answer, refused) -> answered(step, mine, refused, answer));
           case END -> engine.requests().execute(new Request.Cancel(id, END, "the client wants it", terminates))
               .whenComplete((taken, refused) -> {

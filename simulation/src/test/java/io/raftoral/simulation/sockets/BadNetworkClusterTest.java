@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.transport.testing.FaultProxy;
 import io.raftoral.transport.testing.Faults;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.node.Measured;
+import io.raftoral.workflow.node.MetricsSource;
 import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Order;
@@ -136,6 +136,6 @@ class BadNetworkClusterTest {
 
   private static long measured(
       ProxiedCluster cluster, String name, ToLongFunction<io.raftoral.workflow.node.Measurements> value) {
-    return value.applyAsLong(((Measured) cluster.node(name)).measurements());
+    return value.applyAsLong(((MetricsSource) cluster.node(name)).measurements());
   }
 }

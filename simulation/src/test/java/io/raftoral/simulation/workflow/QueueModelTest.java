@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.model.Lending;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -237,13 +237,13 @@ class QueueModelTest {
   @Test
   void placesAreLentWithinOneLineAndBrieflyOnceAnotherWaits() {
     take(PLAIN, "a", "b");
-    model.lends("a", Lending.TO_A_PARTY);
+    model.lends("a", PermitReuse.ONE_BATCH);
     model.put(QueueLimits.atMost(1));
     begin(0, "a");
-    model.lends(Lending.TO_A_PARTY);
+    model.lends(PermitReuse.ONE_BATCH);
     model.settled();
     take(PLAIN.withPriority(1), "c");
     breaks("to be short", model::settled);
-    breaks("past another line", () -> model.lends("c", Lending.BRIEFLY));
+    breaks("past another line", () -> model.lends("c", PermitReuse.BRIEF));
   }
 }

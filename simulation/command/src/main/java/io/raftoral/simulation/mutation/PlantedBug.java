@@ -27,36 +27,36 @@ public enum PlantedBug {
       new Returns(Names.APPLIER, "fence", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
   NO_CHAIN(
       "an outcome is accepted whatever its author knew of the journal, also from a thread that was rebuilt too early",
-      new Returns(Names.APPLIER, "chain", 1), new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "resolved", 1)),
+      new Returns(Names.APPLIER, "chain", 1), new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1)),
   SECOND_INTENT(
       "a position takes a second intent, and whoever finds one proposes another",
-      new Returns(Names.APPLIER, "intentFree", 1), new CallAnswers(Names.REPLICA + "EffectSlot", "isRightDecided", "holdsIntent", 0)),
+      new Returns(Names.APPLIER, "intentFree", 1), new CallAnswers(Names.REPLICA + "BranchEffects", "tryResolveRight", "hasIntent", 0)),
   NO_OUTPUT_COMMIT(
-      "effects begin before what they rest on is committed", new Skips(Names.REPLICA + "BranchJournal", "outputCommit")),
+      "effects begin before what they rest on is committed", new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
   RIGHT_FOR_EVERYBODY(
-      "whoever finds an intent runs its at-most-once effect", new Returns(Names.REPLICA + "EffectSlot", "acquireExecution", 1)),
+      "whoever finds an intent runs its at-most-once effect", new Returns(Names.REPLICA + "BranchEffects", "acquireExecutionRight", 1)),
   NO_REBUILD_BARRIER(
       "a thread is rebuilt while proposals of the old one are under way",
-      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "resolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
+      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
   EFFECTS_AFTER_TRANSFER(
-      "effects go on while leadership is handed over", new Skips(Names.REPLICA + "EffectGuard", "handOver")),
+      "effects go on while leadership is handed over", new Skips(Names.REPLICA + "EffectGuard", "stopForLeadershipTransfer")),
   ACTIVE_BEFORE_OWN_TERM_IS_APPLIED(
       "a leader is active before it has applied an entry of its own term",
-      new ComparesEqual(Names.ENGINE + "WorkflowEngine", "activateIfDue", 1)),
+      new ComparesEqual(Names.ENGINE + "WorkflowEngine", "activateIfReady", 1)),
   EFFECTS_WITHOUT_LEASE(
       "effects run whether there is a lease or not",
       new Returns(Names.REPLICA + "EffectGuard", "leaseLeftNanos", Long.MAX_VALUE / 2)),
   LOOK_AGAIN_AND_BELIEVE(
       "effects go on after the lease although nobody answers that this node still leads",
-      new Returns(Names.REPLICA + "EffectGuard", "isUnanswered", 0)),
+      new Returns(Names.REPLICA + "EffectGuard", "countCheckAndGiveUp", 0)),
   DEPOSED_THREADS_GO_ON(
       "a thread that acted is kept when its node is deposed",
-      new CallAnswers(Names.REPLICA + "RunHost", "deactivate", "hasActed", 0)),
+      new CallAnswers(Names.REPLICA + "RunHost", "deactivate", "hasBeenActive", 0)),
   SHADOWS_RUN_EFFECTS(
       "followers act as if they were active",
       new Returns(Names.REPLICA + "RunHost", "isActive", 1), new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
-      "an outcome of another thread confirms one's own", new CallAnswers(Names.REPLICA + "RunHost", "advanced", "isBy", 1)),
+      "an outcome of another thread confirms one's own", new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
   // Workflows with owners.
   FORMER_OWNER_COUNTS(
       "an outcome is accepted from an owner whose epoch is over", Profile.OWNERS, new Returns(Names.APPLIER, "fence", 1)),
@@ -66,31 +66,31 @@ public enum PlantedBug {
       "a process acts for workflows that another one owns", Profile.OWNERS, new CallAnswers(Names.OWNERS + "Ownership", "epoch", "equals", 1)),
   PERMIT_OUTLIVES_SILENCE(
       "a permit lasts longer than the silence after which others get the workflows",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "Permit", "untilNanos", "permitMs", 60_000)),
+      Profile.OWNERS, new CallAnswers(Names.OWNERS + "OwnerLease", "expiryNanos", "leaseMs", 60_000)),
   PERMIT_COUNTS_FROM_ANSWER(
       "a permit counts from when the answer comes, and not from when it was asked for", Profile.OWNERS,
       // Grace periods delay the reassignment of nearly every busy slot, which hides this bug. A cluster below format 4 has none.
-      new Skips(Names.OWNERS + "Ownership", "longRunning"),
-      new VariableAsks(Names.OWNERS + "Permit", "lambda$ask$0", 1, "runtime", Names.RUNTIME, "nowMs"),
-      new VariableAsks(Names.OWNERS + "Permit", "lambda$ask$0", 0, "runtime", Names.RUNTIME, "nanoTime")),
+      new Skips(Names.OWNERS + "Ownership", "reportLongRunning"),
+      new VariableAsks(Names.OWNERS + "OwnerLease", "lambda$renew$0", 1, "runtime", Names.RUNTIME, "nowMs"),
+      new VariableAsks(Names.OWNERS + "OwnerLease", "lambda$renew$0", 0, "runtime", Names.RUNTIME, "nanoTime")),
   WORKFLOWS_TAKEN_TOO_EARLY(
       "the workflows of a process go to others while its permit lasts",
-      Profile.OWNERS, new Returns(Names.OWNERS + "PermitTimes", "silenceMs", 1)),
+      Profile.OWNERS, new Returns(Names.OWNERS + "LeaseTimes", "ownerTimeoutMs", 1)),
   PERMIT_BESIDE_A_TAKE(
       "a process gets a permit while its workflows are being handed to others",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "Grants", "granted", "containsKey", 0)),
+      Profile.OWNERS, new CallAnswers(Names.OWNERS + "LeaseGrantor", "grant", "containsKey", 0)),
   NEW_LEADER_TAKES_AT_ONCE(
       "a new leader hands workflows to others without regard to permits that the one before has given",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "Grants", "elected", "nanoTime", 0)),
+      Profile.OWNERS, new CallAnswers(Names.OWNERS + "LeaseGrantor", "onElected", "nanoTime", 0)),
   GRACE_IGNORED(
       "a slot is reassigned while its owner relies on a grace period",
-      Profile.OWNERS, new Returns(Names.OWNERS + "Grants", "mayRelyOnGrace", 0)),
+      Profile.OWNERS, new Returns(Names.OWNERS + "LeaseGrantor", "mayRelyOnGrace", 0)),
   GRACE_OUTLIVES_SILENCE(
       "a grace period lasts longer than the silence after which its slot is reassigned",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "Permit", "grace", "graceMs", 60_000)),
+      Profile.OWNERS, new CallAnswers(Names.OWNERS + "OwnerLease", "grace", "graceMs", 60_000)),
   GRACE_KEPT_WHEN_ISOLATED(
       "an owner keeps its grace period although the others take it for dead",
-      Profile.OWNERS, new Returns(Names.OWNERS + "Permit", "isIsolated", 0)),
+      Profile.OWNERS, new Returns(Names.OWNERS + "OwnerLease", "isIsolated", 0)),
   GRACE_NOT_INHERITED(
       "a new leader removes the marks of grace periods that its predecessor granted",
       Profile.OWNERS, new Skips(Names.OWNERS + "GraceMarks", "inherit")),
@@ -99,68 +99,68 @@ public enum PlantedBug {
       Profile.OWNERS, new Returns(Names.RAFT + "Elections", "quietTicks", 1_000_000)),
   ANSWERED_BY_A_FORMER_OWNER(
       "a request is answered by a process that no longer acts for the workflow", Profile.OWNERS,
-      new Returns(Names.ENGINE + "EngineRequests", "isHeard", 1)),
+      new Returns(Names.ENGINE + "EngineRequests", "confirmOwnerOrFail", 1)),
   GIVEN_BESIDE_AN_EFFECT(
       "workflows are given away while side effects of them run",
-      Profile.OWNERS, new CallAnswers(Names.LIFECYCLE + "Gifts", "busy", "hasEffectUnderWay", 0), new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
+      Profile.OWNERS, new CallAnswers(Names.LIFECYCLE + "SlotHandoff", "busySlots", "hasEffectInFlight", 0), new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
   APPENDED_A_TERM_LATE(
       "what an owner has brought to one leader is appended by a later one", new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),
   SENT_AGAIN_AT_ONCE(
       "what an owner has brought to the leader goes into the log again when it has heard no answer", Profile.OWNERS,
-      new BranchForced(Names.OWNERS + "Intake", "take", 6, true), new BranchForced(Names.OWNERS + "Intake", "take", 4, true)),
+      new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 6, true), new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 4, true)),
   TOKEN_IS_THE_TERM(
       "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it", Profile.OWNERS,
-      new CallGivesFirst(Names.OWNERS + "Ownership", "token", "max", 0)),
+      new CallGivesFirst(Names.OWNERS + "Ownership", "fencingToken", "max", 0)),
   // Upgrades: what the group's format does not have yet, and what it has no longer.
   SCHEDULE_FIELD_TOO_EARLY(
       "schedules are stored with a field that nodes of the older release leave out",
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "passed", "format", 2)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "withLastDueTime", "format", 2)),
   HEADERS_TOO_EARLY(
       "runs get headers before every node can store them", new CallAnswers(Names.ENGINE + "Commands", "headers", "format", 2)),
   CONTINUED_IDS_TOO_EARLY(
       "ids are stored with the first run that they go on from before every node does so",
-      new CallAnswers(Names.STATE_WRITER, "numbers", "format", 3)),
+      new CallAnswers(Names.STATE_WRITER, "encodeIdRecord", "format", 3)),
   OLD_TIMERS_STAY(
       "the index of timers, which newer formats do not have, is not removed with the old format",
-      new CallAnswers(Names.STATE_WRITER, "raise", "deleteRange", 0)),
+      new CallAnswers(Names.STATE_WRITER, "raiseFormat", "deleteRange", 0)),
   START_TWICE("a start does not look whether its id is taken", new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
   OVERLAP_IGNORED(
       "a schedule does not look whether the run before is over",
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "fire", "running", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "fire", "openRun", 0)),
   QUEUE_NEVER_FULL(
       "a queue does not look how many of its runs have not ended", new Returns(Names.ENGINE + "state.queue.LiveQueue", "isFull", 0)),
-  KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.queue.LiveQueue", "admits", 1)),
+  KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.queue.LiveQueue", "isBelowKeyLimit", 1)),
   QUEUE_ORDER_REVERSED("of a key's runs the last one begins first", new CallsOther(Names.QUEUE_LINES, "add", "addLast", "addFirst")),
-  QUEUED_RUN_LOST("a run leaves its queue and is not woken", new CallAnswers(Names.QUEUE_STATE, "begin", "begins", 0)),
+  QUEUED_RUN_LOST("a run leaves its queue and is not woken", new CallAnswers(Names.QUEUE_STATE, "startQueuedRun", "wakeDispatched", 0)),
   QUEUED_RUN_DOUBLED(
-      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.apply.Starts", "startAgain", "info", 0)),
-  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.queue.LiveQueue", "nextMs", 0)),
+      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.apply.Starts", "startWithOptions", "info", 0)),
+  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.queue.LiveQueue", "nextAllowedStartMs", 0)),
   PRIORITY_IGNORED("every place goes to the oldest turn", new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
   PRIORITY_STARVES("no place goes to the oldest turn", new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
-  KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "begin", "endTurn", 0)),
-  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "refusalOf", "get", 0, 0)),
-  DEDUPLICATION_KEY_KEPT("a deduplication key stays taken when its run has begun", new Skips(Names.QUEUE_STATE, "forgetDuplicate")),
+  KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "dispatchNext", "removePosition", 0)),
+  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "get", 0, 0)),
+  DEDUPLICATION_KEY_KEPT("a deduplication key stays taken when its run has begun", new Skips(Names.QUEUE_STATE, "releaseDeduplicationKey")),
   // No queue is touched at the two places where these read that instead.
-  PAUSE_IGNORED("runs begin while their queue is paused", new ReadsOtherField(Names.QUEUE_STATE, "move", "paused", "isTouched")),
-  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "refusalOf", "draining", "isTouched")),
+  PAUSE_IGNORED("runs begin while their queue is paused", new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isTouched")),
+  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "rejectionReasonIn", "draining", "isTouched")),
   PURGE_IGNORED("runs that were purged go on waiting", new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
   PLACE_NOT_AWAITED(
-      "a side effect runs before it has a place of its queue", new Returns(Names.LIMITER + "Places$Asked", "isGiven", 1),
-      new Returns(Names.LIMITER + "Places$Asked", "isCurrent", 1)),
+      "a side effect runs before it has a place of its queue", new Returns(Names.LIMITER + "EffectPermits$PermitRequest", "isGranted", 1),
+      new Returns(Names.LIMITER + "EffectPermits$PermitRequest", "isSafeToStart", 1)),
   PLACES_LOST_TOO_EARLY(
-      "a process loses the places of its side effects while it runs them", new Returns(Names.PLACE_STATE, "silenceMs", 600)),
+      "a process loses the places of its side effects while it runs them", new Returns(Names.PLACE_STATE, "heartbeatTimeoutMs", 600)),
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
-      new CallAnswers(Names.LIMITER + "Places$Asked", "giveBackLater", "placesKeptMs", 0)),
+      new CallAnswers(Names.LIMITER + "EffectPermits$PermitRequest", "releaseAfterInterrupt", "permitRetentionMs", 0)),
   PLACE_PASSED_ON_TOO_LONG(
-      "a process goes on passing a place on that it has given back", new Returns(Names.LIMITER + "LentPlaces", "forget", 0)),
-  KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.queue.LiveQueue", "countEffects")),
+      "a process goes on passing a place on that it has given back", new Returns(Names.LIMITER + "PermitCache", "remove", 0)),
+  KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.queue.LiveQueue", "addEffectPermits")),
   WAITING_TIMES_FORGOTTEN(
       "what waits for a run to end does not begin when it has",
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "ended", "schedule", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "onRunsEnded", "schedule", 0)),
   MISSED_TIMES_FORGOTTEN(
       "of several times that came due in an outage a schedule makes up for the first one alone",
-      new CallAnswers(Names.ENGINE + "schedule.Scheduler", "due", "catchUpMs", 0)),
+      new CallAnswers(Names.ENGINE + "schedule.Scheduler", "dueCommand", "catchUpMs", 0)),
   DELETED_SCHEDULE_STAYS_DUE(
       "a schedule is deleted, and stays among those that are due", new OneCallAnswers(Names.ENGINE + "state.apply.ScheduleState", "remove", "delete", 0, 0)),
   SCHEDULE_STAYS_DUE(
@@ -176,20 +176,20 @@ public enum PlantedBug {
   FLUSH_COUNTS_WHAT_CAME_MEANWHILE(
       "what is written while the state is made durable counts as durable too",
       new VariableReads(Names.ENGINE + "Durability", "flush", 0, "writtenIndex")),
-  ID_FREE_TOO_EARLY("an id is free as soon as one of its runs is removed", new CallAnswers(Names.STATE_WRITER, "forget", "isNewest", 1)),
-  RECORDS_LEFT_BEHIND("a run is removed, and its journal stays", new CallAnswers(Names.STATE_WRITER, "forget", "deleteRange", 0)),
+  ID_FREE_TOO_EARLY("an id is free as soon as one of its runs is removed", new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "isNewest", 1)),
+  RECORDS_LEFT_BEHIND("a run is removed, and its journal stays", new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "deleteRange", 0)),
   SLEEP_WITHOUT_A_LAST_LOOK(
-      "a thread sleeps on though something was applied since it looked", new ComparesEqual(Names.REPLICA + "BranchJournal", "hasNews", 1)),
+      "a thread sleeps on though something was applied since it looked", new ComparesEqual(Names.REPLICA + "BranchJournal", "shouldPollAgain", 1)),
   REQUEST_TO_END_IGNORED(
       "a run does not learn that it is to end", new Returns(Names.REPLICA + "BranchScope", "pendingCancel", 0)),
   REQUEST_TO_END_LOST_WITH_A_SNAPSHOT(
       "a replica whose state is replaced by a snapshot does not learn from it that its run is to end",
-      new CallAnswers(Names.REPLICA + "RunHost", "restored", "asked", 0)),
+      new CallAnswers(Names.REPLICA + "RunHost", "onSnapshotRestored", "setRequests", 0)),
   WAITING_OVERLOOKS_REQUESTS(
-      "whoever waits for a time takes no signal or update", new CallAnswers(Names.OPERATION + "BranchWaits$Either", "poll", "next", 0)),
+      "whoever waits for a time takes no signal or update", new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0)),
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.REPLICA + "Residency", "setAlarm")),
-  FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.REPLICA + "RunHost", "end", "close", 0)),
+  FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.REPLICA + "RunHost", "markClosed", "close", 0)),
   // Quarantine.
   CRASHES_NEVER_QUARANTINE(
       "a run that kills its process is tried again however often it does", new Returns(Names.QUARANTINE + "Suspect", "isQuarantined", 0)),
@@ -197,77 +197,77 @@ public enum PlantedBug {
   // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
   LONG_SLEEP_KEEPS_ITS_PLACE(
       "a run keeps its place through a long sleep", Profile.QUEUES,
-      new Skips(Names.QUEUE_STATE, "rests")),
+      new Skips(Names.QUEUE_STATE, "releasePermitIfLongSleep")),
   SHORT_SLEEP_FREES_ITS_PLACE(
       "a run gives its place back however short its sleep is", Profile.QUEUES,
-      new ComparesEqual(Names.QUEUE_STATE, "rests", 2)),
+      new ComparesEqual(Names.QUEUE_STATE, "releasePermitIfLongSleep", 2)),
   PLACE_FREED_WHILE_AN_EFFECT_WAITS(
       "a run gives its place back while its side effect waits for one", Profile.QUEUES,
-      new CallAnswers(Names.APPLIER, "rest", "isEmpty", 1)),
+      new CallAnswers(Names.APPLIER, "putToSleep", "isEmpty", 1)),
   ANY_NUMBER_MAY_WAIT(
       "a queue does not look how many wait", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_STATE, "refusalOf", "waiting", Long.MAX_VALUE)),
+      new CallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "waiting", Long.MAX_VALUE)),
   FULL_TOO_EARLY(
       "a queue is full as soon as one waits", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_STATE, "refusalOf", "waiting", 1)),
+      new CallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "waiting", 1)),
   CHILD_SKIPS_ITS_QUEUE(
       "a child begins without a place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "child", "find", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "startChild", "find", 0)),
   SCHEDULE_OVERFILLS_ITS_QUEUE(
       "a queue that is full or drains takes the run of a schedule", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "begin", "refusal", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "startRun", "rejectionReason", 0)),
   RESTART_SKIPS_ITS_QUEUE(
       "a run that is restarted while it waits, or after its end, begins without a place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "ticketAgain", 0)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "allocateTicketForRestart", 0)),
   RESTART_GIVES_UP_ITS_PLACE(
       "a run that has begun waits again when it is restarted", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "waits", 1)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "isQueued", 1)),
   NEW_RUN_HAS_NO_PLACE(
       "a run that continues as a new one gives its place to somebody else", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_STATE, "leave", "goesOn", 0)),
+      new CallAnswers(Names.QUEUE_STATE, "releaseEndedRun", "continuedAsNew", 0)),
   NEW_RUN_LEAKS_ITS_PLACE(
       "the place that a run has handed on stays taken for ever", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_STATE, "leave", "putNew", 0)),
+      new CallAnswers(Names.QUEUE_STATE, "releaseEndedRun", "putNew", 0)),
   EFFECTS_OUTRUN_THE_RATE(
       "a side effect that finds room does not look at the rate", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "hasRoom", "nextMs", 0)),
+      new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "hasCapacity", "nextAllowedStartMs", 0)),
   PLACES_LENT_UNDER_A_RATE(
       "places are passed on in a queue that has a rate", Profile.QUEUES,
       new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "lending", "rate", 0)),
   EFFECT_JUMPS_THE_LINE(
       "a side effect that finds room goes before those that wait", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_LINES, "beginsAtOnce", "hasTurns", 0)),
+      new CallAnswers(Names.QUEUE_LINES, "tryGrantImmediately", "hasEligibleWaiters", 0)),
   EFFECT_JUMPS_ITS_KEY(
       "a side effect that finds room does not look how many of its key run", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_LINES, "beginsAtOnce", "admits", 1)),
+      new CallAnswers(Names.QUEUE_LINES, "tryGrantImmediately", "isBelowKeyLimit", 1)),
   KEY_OF_EFFECTS_STAYS_BLOCKED(
       "a key gets no turn when the place of its side effect is free", Profile.QUEUES,
-      new CallAnswers(Names.QUEUE_LINES, "freeOfEffect", "follow", 0)),
+      new CallAnswers(Names.QUEUE_LINES, "releaseEffectPermit", "updatePositions", 0)),
   PLACE_LENT_PAST_OTHER_LINES(
       "a place is passed on though other keys and priorities wait", Profile.QUEUES,
-      new ComparesEqual(Names.PLACE_STATE, "give", 1)),
+      new ComparesEqual(Names.PLACE_STATE, "grant", 1)),
   SLEEPER_GOES_TO_THE_END(
       "a side effect whose run has slept stands at the end of its line", Profile.QUEUES,
-      new Returns(Names.ENGINE + "state.queue.KeptTurns", "find", 0)),
+      new Returns(Names.ENGINE + "state.queue.ParkedWaiters", "find", 0)),
   SLEEPER_NOT_WOKEN(
       "a run sleeps on when its side effect has a place", Profile.QUEUES,
-      new Skips(Names.ENGINE + "state.queue.KeptTurns", "called")),
+      new Skips(Names.ENGINE + "state.queue.ParkedWaiters", "wakeToClaim")),
   LATE_PLACES_KEPT(
       "a dead node keeps every place that comes for it", Profile.QUEUES,
-      new Skips(Names.ENGINE + "state.queue.PlaceHolders", "doubt")),
+      new Skips(Names.ENGINE + "state.queue.PermitHolders", "markUnconfirmed")),
   LATE_PLACE_USED_AT_ONCE(
       "a side effect begins in a late place before its process was heard again", Profile.QUEUES,
-      new Returns(Names.ENGINE + "state.model.Applied$PlaceGiven", "heardFromMs", 0)),
+      new Returns(Names.ENGINE + "state.model.Applied$PermitDecision", "requiredHeartbeatMs", 0)),
   LATE_PLACE_FREED_AT_ONCE(
       "a process has no time to answer for a late place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.queue.PlaceHolders", "doubt", "clockMs", 0)),
+      new CallAnswers(Names.ENGINE + "state.queue.PermitHolders", "markUnconfirmed", "clockMs", 0)),
   PLACES_IN_USE_GO_WITH_LATE_ONES(
       "a process that does not answer for a late place loses all its places", Profile.QUEUES,
-      new CallAnswers(Names.PLACE_STATE, "lambda$lose$0", "seenMs", 0)),
+      new CallAnswers(Names.PLACE_STATE, "lambda$revokeExpired$0", "lastHeartbeatMs", 0)),
   // The other field is true of every question that is read from the store.
   DEAD_NODE_KEEPS_ITS_TURNS(
       "a process that does not answer for a late place stays in line", Profile.QUEUES,
-      new ReadsOtherField(Names.PLACE_STATE, "lambda$lose$0", "given", "isQuestionWritten")),
+      new ReadsOtherField(Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isQuestionWritten")),
   // Lost disks, snapshots and upgrades once more.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",
@@ -279,7 +279,7 @@ public enum PlantedBug {
   FORMAT_RAISED_BESIDE_AN_OLD_NODE(
       "the group gets a new format while a member does not know it", Profile.UPGRADE, new Returns(Names.CLUSTER + "ClusterCapabilities", "announcedFormat", 3)),
   NEW_REQUESTS_TOO_EARLY(
-      "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.CLUSTER + "ClusterCapabilities", "require")),
+      "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.CLUSTER + "ClusterCapabilities", "requireFormat")),
   RELEASE_NAMED_TOO_EARLY(
       "runs end with a field that older nodes leave out", Profile.UPGRADE, new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
   VOTE_WITHOUT_UP_TO_DATE_CHECK(
@@ -411,8 +411,8 @@ public enum PlantedBug {
     static final String APPLIER = ENGINE + "state.apply.Applier";
     static final String STATE_WRITER = ENGINE + "state.store.StateWriter";
     static final String QUEUE_STATE = ENGINE + "state.queue.QueueState";
-    static final String QUEUE_LINES = ENGINE + "state.queue.QueueLines";
-    static final String PLACE_STATE = ENGINE + "state.queue.PlaceState";
+    static final String QUEUE_LINES = ENGINE + "state.queue.QueueScheduler";
+    static final String PLACE_STATE = ENGINE + "state.queue.PermitState";
 
     private Names() {}
   }

@@ -29,13 +29,13 @@ record CatchUpWatch(EngineRuntime runtime, Group group, Leadership leadership, W
 
   @Override
   public void confirmed(long index) {
-    Futures.whenDone(waits.index(index), _ -> onCaughtUp.run(), _ -> failed());
+    Futures.whenDone(waits.awaitIndex(index), _ -> onCaughtUp.run(), _ -> failed());
   }
 
   @Override
   public void failed() {
     if (guard.isRecovering()) {
-      runtime.pulse(RETRY_MS, this::start);
+      runtime.schedulePoll(RETRY_MS, this::start);
     }
   }
 }

@@ -50,7 +50,7 @@ final class Commands {
   static final int MAX_SCHEDULE_ID_BYTES = 200;
 
   /** The maximum stored length of a requester's name, in characters. */
-  private static final int MAX_BY = 200;
+  private static final int MAX_REQUESTER_CHARS = 200;
 
   /** The maximum number of runs that one backfill may start. */
   static final int MAX_BACKFILL = 1_000;
@@ -74,7 +74,7 @@ final class Commands {
   /**
    * Returns the existing run with the workflow ID of a start request; null if there is none, or for any other request.
    */
-  @Nullable RunInfo found(Request.Command request) {
+  @Nullable RunInfo existingRun(Request.Command request) {
     if (!(request instanceof Request.Start || request instanceof Request.StartAgain)) {
       return null;
     }
@@ -85,21 +85,21 @@ final class Commands {
   /**
    * Translates a request into a command.
    *
-   * @param found the result of {@link #found} for this request
+   * @param existing the result of {@link #existingRun} for this request
    * @param runs provides the types into which open runs decode their signals
    * @throws io.raftoral.workflow.RaftoralException if the request is rejected
    */
-  Command of(Request.Command request, @Nullable RunInfo found, Runs runs) {
+  Command toCommand(Request.Command request, @Nullable RunInfo existing, Runs runs) {
     if (!(request instanceof Request.Start)) {
       checkName("the id of a request", request.requestId());
     }
     return switch (request) {
-      case Request.Start start -> start(start, found, false);
+      case Request.Start start -> start(start, existing, false);
       case Request.StartAgain again -> {
-        byte[] json = opened("the value of signal " + again.signal(), again.signalJson());
-        Command.StartAgain command = startAgain(again, json, found);
+        byte[] json = decrypt("the value of signal " + again.signal(), again.signalJson());
+        Command.StartWithOptions command = startAgain(again, json, existing);
         if (!again.signal().isEmpty()) {
-          checkReadable(runs, again.workflowId(), again.signal(), json);
+          checkSignalDecodable(runs, again.workflowId(), again.signal(), json);
         }
         yield command;
       }
@@ -107,17 +107,17 @@ final class Commands {
       case Request.Cancel cancel -> {
         RunInfo.checkId(cancel.workflowId());
         String reason = Texts.storable(Texts.start(cancel.reason(), Result.Failure.MAX_MESSAGE));
-        checkRun(cancel, cancel.run());
+        checkRunTargetSupported(cancel, cancel.run());
         yield new Command.Cancel(
-            clock.nowMs(), cancel.workflowId(), cancel.requestId(), reason, cancel.terminate(), cancel.run(), by(cancel.by()));
+            clock.nowMs(), cancel.workflowId(), cancel.requestId(), reason, cancel.terminate(), cancel.run(), storedRequester(cancel.by()));
       }
       case Request.Restart restart -> {
-        checkRun(restart, restart.run());
+        checkRunTargetSupported(restart, restart.run());
         yield restarts.restart(restart);
       }
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
-        requireWithoutWaiting(Format.FOURTH, delete.shown());
+        requireFormatOrFailFast(Format.FOURTH, delete.shown());
         yield new Command.Delete(clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
       }
       case Request.Diverged diverged ->
@@ -129,21 +129,21 @@ final class Commands {
               new Command.NodeTypes(announce.node(), announce.name(), announce.types()),
               announce.requestId());
       case Request.CreateSchedule create -> {
-        requireForSeen(create.seen(), create.shown());
+        checkConditionalChangeSupported(create.seen(), create.shown());
         yield createSchedule(create.schedule(), create.requestId(), create.replace(), create.seen());
       }
       case Request.ChangeSchedule change -> {
-        requireForSeen(change.seen(), change.shown());
+        checkConditionalChangeSupported(change.seen(), change.shown());
         yield changeSchedule(change);
       }
       case Request.PutQueue put -> {
-        capabilities.require(Format.THIRD, put.shown());
+        capabilities.requireFormat(Format.THIRD, put.shown());
         // Rejects a name that a run could not use to refer to the queue.
         var _ = QueueEntry.in(put.name());
         yield new Command.PutQueue(clock.nowMs(), put);
       }
       case Request.ChangeQueue change -> {
-        capabilities.require(Format.THIRD, change.shown());
+        capabilities.requireFormat(Format.THIRD, change.shown());
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
       case Request.ChangeMember change ->
@@ -155,21 +155,21 @@ final class Commands {
     String id = signal.workflowId();
     RunInfo.checkId(id);
     checkName("the name of a signal or update", signal.name());
-    byte[] json = opened("the value of signal " + signal.name(), signal.json());
+    byte[] json = decrypt("the value of signal " + signal.name(), signal.json());
     checkSize(signal.name(), json);
-    checkRun(signal, signal.run());
+    checkRunTargetSupported(signal, signal.run());
     if (signal.update()) {
-      checkAnswered(id, signal.name());
+      checkUpdateDeclared(id, signal.name());
     } else {
-      checkReadable(runs, id, signal.name(), json);
+      checkSignalDecodable(runs, id, signal.name(), json);
     }
     return new Command.Signal(
-        clock.nowMs(), id, signal.requestId(), signal.name(), sealedSignal(json), signal.update(), signal.run(), strict(signal.strict()),
-        by(signal.by()));
+        clock.nowMs(), id, signal.requestId(), signal.name(), sealSignal(json), signal.update(), signal.run(), isStrictEnabled(signal.strict()),
+        storedRequester(signal.by()));
   }
 
   /** Whether the run itself checks the payload for unknown fields. That requires format 3 on every member. */
-  private boolean strict(boolean wanted) {
+  private boolean isStrictEnabled(boolean wanted) {
     return wanted && capabilities.format() >= Format.THIRD;
   }
 
@@ -179,28 +179,28 @@ final class Commands {
   }
 
   /** Returns the requester's name as it is stored. It is empty before format 3, which older members cannot read. */
-  String by(String somebody) {
-    return capabilities.format() >= Format.THIRD ? Texts.storable(Texts.start(somebody, MAX_BY)) : "";
+  String storedRequester(String requester) {
+    return capabilities.format() >= Format.THIRD ? Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS)) : "";
   }
 
   /** Requires format 3 for a request that targets a specific run: older members would apply it to the latest run. */
-  private void checkRun(Request.Command request, long run) {
+  private void checkRunTargetSupported(Request.Command request, long run) {
     if (run != Request.Command.ANY_RUN) {
-      requireWithoutWaiting(Format.THIRD, request.shown() + " for run " + run + " alone");
+      requireFormatOrFailFast(Format.THIRD, request.shown() + " for run " + run + " alone");
     }
   }
 
-  private void requireWithoutWaiting(int format, String what) {
+  private void requireFormatOrFailFast(int format, String what) {
     try {
-      capabilities.require(format, what);
+      capabilities.requireFormat(format, what);
     } catch (RefusedException older) {
       // The client may retry while the format could still be raised shortly, but must not wait for an upgrade.
-      throw capabilities.mayRaiseFormat() ? older : bad(String.valueOf(older.getMessage()));
+      throw capabilities.mayRaiseFormat() ? older : badRequest(String.valueOf(older.getMessage()));
     }
   }
 
   /** Rejects an update that the workflow class does not declare. Its client would otherwise wait forever. */
-  private void checkAnswered(String id, String update) {
+  private void checkUpdateDeclared(String id, String update) {
     RunInfo info = reader.info(id);
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
     // Other implementations of SignalTypes may declare their signals without declaring their updates.
@@ -208,7 +208,7 @@ final class Commands {
         && type.code() instanceof SignalTypes known
         && !(known.updates().isEmpty() && known.signals().isEmpty())
         && !known.updates().containsKey(update)) {
-      throw bad(
+      throw badRequest(
           "workflow \"" + id + "\" has no update \"" + update + "\", but " + new TreeSet<>(known.updates().keySet()));
     }
   }
@@ -218,12 +218,12 @@ final class Commands {
    * known for workflow classes. For other workflows it is known if the run is awake on this node and handles or awaits
    * the signal. A run ignores an unreadable signal that passes this check, and records that in its journal.
    */
-  private void checkReadable(Runs runs, String id, String signal, byte[] json) {
+  private void checkSignalDecodable(Runs runs, String id, String signal, byte[] json) {
     RunInfo info = reader.info(id);
     if (info == null || reader.status(info).ended()) {
       return;
     }
-    Type type = runs.signalType(info, signal, reader.head(info).asks().pending() == 0);
+    Type type = runs.signalType(info, signal, reader.head(info).requests().pending() == 0);
     if (type == null) {
       return;
     }
@@ -241,19 +241,19 @@ final class Commands {
   /**
    * Builds the command for a start request.
    *
-   * @param known the existing run with the same ID; null if there is none
-   * @param replacesKnown whether a new run replaces {@code known}; it must not inherit that run's ciphertext
+   * @param existing the existing run with the same ID; null if there is none
+   * @param replacesExisting whether a new run replaces {@code known}; it must not inherit that run's ciphertext
    */
-  private Command.Start start(Request.Start start, @Nullable RunInfo known, boolean replacesKnown) {
+  private Command.Start start(Request.Start start, @Nullable RunInfo existing, boolean replacesExisting) {
     String id = start.workflowId();
     Map<String, String> headers = headers(start);
     WorkflowType<?, ?> type =
-        known == null ? startable(start.type(), start.version()) : type(start.type(), start.version());
-    byte[] json = canonical(type, start.inputJson());
+        existing == null ? requireStartableType(start.type(), start.version()) : requireLocalType(start.type(), start.version());
+    byte[] json = canonicalizeInput(type, start.inputJson());
     byte[] input =
-        known != null && !replacesKnown && known.type().equals(type.name()) && sameInput(type, known.startInput(), json)
-            ? known.startInput()
-            : sealedInput(json);
+        existing != null && !replacesExisting && existing.type().equals(type.name()) && isSameInput(type, existing.startInput(), json)
+            ? existing.startInput()
+            : sealInput(json);
     return new Command.Start(clock.nowMs(), id, type.name(), type.version(), input, start.timeoutMs(), headers, start.delayMs());
   }
 
@@ -261,33 +261,33 @@ final class Commands {
    * Builds the command for a start with options. Fails with {@code UNAVAILABLE} while a member's release does not
    * support them.
    */
-  private Command.StartAgain startAgain(Request.StartAgain again, byte[] json, @Nullable RunInfo known) {
-    capabilities.require(
+  private Command.StartWithOptions startAgain(Request.StartAgain again, byte[] json, @Nullable RunInfo existing) {
+    capabilities.requireFormat(
         Format.SECOND,
         "starting \"" + again.workflowId() + "\" with headers, a signal, a request id or for a second time");
     if (again.start().delayMs() > 0) {
-      capabilities.require(Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
+      capabilities.requireFormat(Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
     }
     if (again.queue() != null) {
-      capabilities.require(Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
+      capabilities.requireFormat(Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
       if (again.start().delayMs() > 0) {
-        throw bad("workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
+        throw badRequest("workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
       }
     }
     if (again.start().delayMs() < 0 || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
-      throw bad("the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
+      throw badRequest("the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
     }
     if (!again.signal().isEmpty()) {
       checkName("the name of a signal or update", again.signal());
     }
     checkSize(again.signal(), json);
-    return new Command.StartAgain(
-        start(again.start(), known, known != null && replacesFinishedRun(again, known)),
+    return new Command.StartWithOptions(
+        start(again.start(), existing, existing != null && replacesFinishedRun(again, existing)),
         again.requestId(),
         again.reuse(),
         again.signal(),
-        again.signal().isEmpty() ? json : sealedSignal(json),
-        strict(again.strict() && !again.signal().isEmpty()),
+        again.signal().isEmpty() ? json : sealSignal(json),
+        isStrictEnabled(again.strict() && !again.signal().isEmpty()),
         again.queue());
   }
 
@@ -295,40 +295,40 @@ final class Commands {
    * Whether the applier is certain to replace {@code known} with a new run. A child is kept while its parent may await
    * it.
    */
-  private boolean replacesFinishedRun(Request.StartAgain again, RunInfo known) {
+  private boolean replacesFinishedRun(Request.StartAgain again, RunInfo existing) {
     if (again.reuse() == IdReuse.NEVER) {
       return false;
     }
-    RunHead head = reader.headOrNull(known.slot(), known.run());
+    RunHead head = reader.headOrNull(existing.slot(), existing.run());
     return head != null
         && head.status().ended()
         && head.status() != RunStatus.CONTINUED_AS_NEW
         && (again.reuse() == IdReuse.IF_ENDED || head.status() != RunStatus.COMPLETED)
-        && !reader.dueIndex().hasOpenParent(known)
-        && !reader.request(known, again.requestId()).known();
+        && !reader.dueIndex().hasOpenParent(existing)
+        && !reader.request(existing, again.requestId()).known();
   }
 
   /** Returns a type that is registered on this node, or rejects the request. Version 0 means the newest. */
-  private WorkflowType<?, ?> type(String type, int version) {
-    WorkflowType<?, ?> found = types.find(type, version);
-    if (found == null && capabilities.isLimited(type, version)) {
+  private WorkflowType<?, ?> requireLocalType(String type, int version) {
+    WorkflowType<?, ?> existing = types.find(type, version);
+    if (existing == null && capabilities.isLimited(type, version)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "workflow type " + type + " runs on other nodes than " + config.node() + "; try again");
     }
-    if (found == null) {
+    if (existing == null) {
       throw new RefusedException(
           RefusedException.Code.UNKNOWN_TYPE,
           "workflow type " + type + (version == 0 ? "" : " version " + version) + " is not registered on node "
               + config.node() + ", which has " + types.names());
     }
-    return found;
+    return existing;
   }
 
   /** Returns the type in a version that every member has registered, or rejects the request. */
-  WorkflowType<?, ?> startable(String type, int version) {
-    WorkflowType<?, ?> newest = type(type, version);
-    int everywhere = version == 0 ? capabilities.newest(type) : version;
-    List<String> lacking = capabilities.lacking(type, everywhere == ClusterCapabilities.NONE ? newest.version() : everywhere);
+  WorkflowType<?, ?> requireStartableType(String type, int version) {
+    WorkflowType<?, ?> newest = requireLocalType(type, version);
+    int commonVersion = version == 0 ? capabilities.newestStartableVersion(type) : version;
+    List<String> lacking = capabilities.membersLacking(type, commonVersion == ClusterCapabilities.NONE ? newest.version() : commonVersion);
     if (!lacking.isEmpty()) {
       // Retryable: a node that was just started with the type may not have announced it yet.
       throw new RefusedException(
@@ -339,10 +339,10 @@ final class Commands {
                       + " yet, where the run would be blocked; start these nodes with a release that has it, then try again"
                   : " runs on " + (newest.runsOn().equals(WorkflowType.SOME_NODES) ? "some nodes" : "nodes with label " + newest.runsOn())
                       + " alone: that needs owners=every-node on all members, and "
-                      + (capabilities.isFull() ? "fewer versions of such types than there have been; " : "takes effect a moment later; ")
+                      + (capabilities.isTypeLimitReached() ? "fewer versions of such types than there have been; " : "takes effect a moment later; ")
                       + String.join(", ", lacking) + " cannot run it otherwise"));
     }
-    return type(type, everywhere);
+    return requireLocalType(type, commonVersion);
   }
 
   /**
@@ -353,7 +353,7 @@ final class Commands {
     if (capabilities.format() == Format.FIRST) {
       return Map.of();
     }
-    return checked("workflow " + start.workflowId() + " was not started", start.headers());
+    return validateHeaders("workflow " + start.workflowId() + " was not started", start.headers());
   }
 
   /**
@@ -364,12 +364,12 @@ final class Commands {
    */
   private Map<String, String> headers(Schedule schedule) {
     if (!schedule.headers().isEmpty()) {
-      capabilities.require(Format.SECOND, "creating schedule \"" + schedule.id() + "\" with headers");
+      capabilities.requireFormat(Format.SECOND, "creating schedule \"" + schedule.id() + "\" with headers");
     }
-    return checked("schedule " + schedule.id() + " was not created", schedule.headers());
+    return validateHeaders("schedule " + schedule.id() + " was not created", schedule.headers());
   }
 
-  private static Map<String, String> checked(String refusal, Map<String, String> headers) {
+  private static Map<String, String> validateHeaders(String refusal, Map<String, String> headers) {
     try {
       return StartOptions.DEFAULT.withHeaders(headers).headers();
     } catch (ConfigurationException wrong) {
@@ -378,8 +378,8 @@ final class Commands {
   }
 
   /** Decodes and re-encodes the input with the workflow's input type, so that equal inputs have equal bytes. */
-  private byte[] canonical(WorkflowType<?, ?> type, byte[] input) {
-    byte[] inputJson = opened("the input for workflow type " + type.name(), input);
+  private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input) {
+    byte[] inputJson = decrypt("the input for workflow type " + type.name(), input);
     int max = config.limits().maxPayloadBytes();
     if (inputJson.length > max) {
       throw new LimitExceededException(
@@ -406,7 +406,7 @@ final class Commands {
    * Compares a stored input with a canonical one. The stored input is canonicalized again, because the input class may
    * have gained fields since it was written.
    */
-  private boolean sameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
+  private boolean isSameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
     byte[] before;
     try {
       before = config.envelopes().open("the input that is known", known);
@@ -416,7 +416,7 @@ final class Commands {
           RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
     }
     try {
-      return Arrays.equals(canonical(type, before), json);
+      return Arrays.equals(canonicalizeInput(type, before), json);
     } catch (RaftoralException unreadable) {
       return false;
     }
@@ -425,7 +425,7 @@ final class Commands {
   // ----------------------------------------------------------------------------------------------- encryption
 
   /** Decrypts a client's payload, if necessary, and returns its JSON. */
-  private byte[] opened(String what, byte[] json) {
+  private byte[] decrypt(String what, byte[] json) {
     return RequestValues.open(config.envelopes(), what, json);
   }
 
@@ -433,10 +433,10 @@ final class Commands {
    * Returns an input in its stored form. If encryption is configured, a run never starts with a plaintext input: the
    * start is rejected until every member can read encrypted values.
    */
-  private byte[] sealedInput(byte[] json) {
+  private byte[] sealInput(byte[] json) {
     byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
     if (Envelopes.isSealed(stored)) {
-      capabilities.require(Format.THIRD, "storing values encrypted");
+      capabilities.requireFormat(Format.THIRD, "storing values encrypted");
     }
     return stored;
   }
@@ -445,36 +445,36 @@ final class Commands {
    * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its run may have
    * started before every member could read encrypted values.
    */
-  private byte[] sealedSignal(byte[] json) {
+  private byte[] sealSignal(byte[] json) {
     return capabilities.format() >= Format.THIRD ? RequestValues.seal(config.envelopes()::seal, json) : json;
   }
 
   // ------------------------------------------------------------------------------------------- schedules
 
-  private void requireForSeen(String seen, String what) {
+  private void checkConditionalChangeSupported(String seen, String what) {
     if (!seen.isEmpty()) {
-      capabilities.require(Format.THIRD, what + ", only if nobody else has changed it,");
+      capabilities.requireFormat(Format.THIRD, what + ", only if nobody else has changed it,");
     }
   }
 
   private Command createSchedule(Schedule wanted, String requestId, boolean replace, String seen) {
     checkName("the id of a schedule", wanted.id());
     if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
-      throw bad("the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
+      throw badRequest("the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
-    WorkflowType<?, ?> type = startable(wanted.type(), 0);
-    byte[] json = canonical(type, wanted.input());
+    WorkflowType<?, ?> type = requireStartableType(wanted.type(), 0);
+    byte[] json = canonicalizeInput(type, wanted.input());
     Schedule present = reader.schedule(wanted.id());
     byte[] input =
         present == null || !present.type().equals(wanted.type())
-            ? sealedInput(json)
+            ? sealInput(json)
             : replace && capabilities.format() >= Format.THIRD
                 ? replacementInput(type, present.input(), json)
-                : sameInput(type, present.input(), json) ? present.input() : sealedInput(json);
+                : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
-      throw bad("schedule \"" + wanted.id() + "\" is never due: no future time matches " + wanted.timing());
+      throw badRequest("schedule \"" + wanted.id() + "\" is never due: no future time matches " + wanted.timing());
     }
     Schedule schedule =
         new Schedule(
@@ -489,11 +489,11 @@ final class Commands {
             Schedule.Progress.NONE.due(nextMs))
             .withQueue(wanted.queue());
     if (wanted.queue() != null) {
-      capabilities.require(Format.THIRD, "schedule \"" + wanted.id() + "\" with a queue");
+      capabilities.requireFormat(Format.THIRD, "schedule \"" + wanted.id() + "\" with a queue");
     }
     Schedule known = replace ? present : null;
     if (known != null && !known.sameAs(schedule)) {
-      capabilities.require(Format.THIRD, "changing schedule \"" + wanted.id() + "\"");
+      capabilities.requireFormat(Format.THIRD, "changing schedule \"" + wanted.id() + "\"");
     }
     if (!replace || capabilities.format() < Format.THIRD) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
@@ -517,48 +517,48 @@ final class Commands {
       var _ = config.envelopes().open("the input of the schedule", stored);
       resealed = config.envelopes().resealInput(stored);
     } catch (PayloadException withoutKey) {
-      return sealedInput(json);
+      return sealInput(json);
     }
-    return sameInput(type, resealed, json) ? resealed : sealedInput(json);
+    return isSameInput(type, resealed, json) ? resealed : sealInput(json);
   }
 
   private Command changeSchedule(ChangeSchedule change) {
     long nowMs = clock.nowMs();
     return switch (change.kind()) {
-      case PAUSE -> simple(change, nowMs, Command.ScheduleAction.PAUSE, Schedule.NEVER);
-      case DELETE -> simple(change, nowMs, Command.ScheduleAction.DELETE, Schedule.NEVER);
+      case PAUSE -> scheduleAction(change, nowMs, Command.ScheduleAction.PAUSE, Schedule.NEVER);
+      case DELETE -> scheduleAction(change, nowMs, Command.ScheduleAction.DELETE, Schedule.NEVER);
       case RESUME ->
-          simple(change, nowMs, Command.ScheduleAction.RESUME, Timings.next(known(change).timing(), nowMs));
+          scheduleAction(change, nowMs, Command.ScheduleAction.RESUME, Timings.next(requireSchedule(change).timing(), nowMs));
       case BACKFILL ->
           backfill(
-              change, nowMs, Timings.between(known(change).timing(), change.fromMs(), change.toMs(), MAX_BACKFILL));
+              change, nowMs, Timings.between(requireSchedule(change).timing(), change.fromMs(), change.toMs(), MAX_BACKFILL));
       case TRIGGER -> backfill(change, nowMs, List.of(change.fromMs()));
     };
   }
 
-  private static Command simple(ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {
+  private static Command scheduleAction(ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {
     return new Command.ChangeSchedule(nowMs, change.id(), change.requestId(), action, nextMs, List.of(), 0, change.seen());
   }
 
   private Command backfill(ChangeSchedule change, long nowMs, List<Long> timesMs) {
-    Schedule schedule = known(change);
+    Schedule schedule = requireSchedule(change);
     QueueEntry entry = schedule.queue();
     if (entry != null && !reader.hasQueue(entry.queue())) {
-      throw bad(
+      throw badRequest(
           "schedule \"" + schedule.id() + "\" started no run: there is no queue \"" + entry.queue()
               + "\"; create it with raftoral queue put, or change the schedule");
     }
     String type = schedule.type();
-    int newest = capabilities.newest(type);
-    int version = newest == ClusterCapabilities.NONE ? startable(type, 0).version() : newest;
+    int newest = capabilities.newestStartableVersion(type);
+    int version = newest == ClusterCapabilities.NONE ? requireStartableType(type, 0).version() : newest;
     return new Command.ChangeSchedule(
         nowMs, change.id(), change.requestId(), Command.ScheduleAction.BACKFILL, Schedule.NEVER, timesMs, version, change.seen());
   }
 
-  private Schedule known(ChangeSchedule change) {
+  private Schedule requireSchedule(ChangeSchedule change) {
     Schedule schedule = reader.schedule(change.id());
     if (schedule == null) {
-      throw noSchedule(change.id());
+      throw unknownSchedule(change.id());
     }
     return schedule;
   }
@@ -577,19 +577,19 @@ final class Commands {
   private static void checkName(String what, String name) {
     int bytes = name.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_NAME_BYTES || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw bad(what + " is text of 1 to " + MAX_NAME_BYTES + " bytes of UTF-8, but this one has " + bytes);
+      throw badRequest(what + " is text of 1 to " + MAX_NAME_BYTES + " bytes of UTF-8, but this one has " + bytes);
     }
   }
 
-  static RefusedException bad(String message) {
+  static RefusedException badRequest(String message) {
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
   }
 
   /** The quoted name of the queue that a start or a schedule refers to. */
-  private static String queueOf(Command command) {
+  private static String quotedQueueName(Command command) {
     QueueEntry entry =
         switch (command) {
-          case Command.StartAgain again -> again.queue();
+          case Command.StartWithOptions again -> again.queue();
           case Command.CreateSchedule create -> create.schedule().queue();
           default -> null;
         };
@@ -597,31 +597,31 @@ final class Commands {
   }
 
   /** Returns the error for the client that proposed {@code command}; null if the request was accepted. */
-  static @Nullable RaftoralException refusal(Applied.Requested request, Command command) {
+  static @Nullable RaftoralException refusal(Applied.RequestHandled request, Command command) {
     String id = request.workflowId();
-    return switch (request.reception()) {
+    return switch (request.status()) {
       case ACCEPTED, KNOWN -> null;
       case REUSED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
               "nothing was done to workflow \"" + id + "\": the id \"" + request.requestId()
                   + "\" belongs to an earlier request that asked for something else; give each request an id of its own");
-      case NO_RUN -> noRun(id);
-      case ENDED -> ended(id);
+      case NO_RUN -> unknownWorkflow(id);
+      case ENDED -> runEnded(id);
       case MOVED_ON ->
-          bad(
+          badRequest(
               "workflow \"" + id + "\" has just ended or received a signal; check its history and try again");
-      case REPLACED -> replaced(id);
+      case REPLACED -> runReplaced(id);
       case STILL_OPEN -> Request.Delete.stillOpen(id);
       case AWAITED ->
-          bad(
+          badRequest(
               "the run of workflow \"" + id + "\" was not deleted: its parent is open and may still read its result; wait for the parent"
                   + " to finish, or terminate it (raftoral workflow describe names it)");
       case HOLDS_CHILDREN ->
-          bad(
+          badRequest(
               "the run of workflow \"" + id + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
                   + " children; delete the latest run first, once it has finished");
-      case NO_SCHEDULE -> noSchedule(id);
+      case NO_SCHEDULE -> unknownSchedule(id);
       case SCHEDULE_TAKEN ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
@@ -637,61 +637,61 @@ final class Commands {
           new RefusedException(
               RefusedException.Code.OVERLOADED,
               "the request for workflow \"" + id + "\" was rejected: it has too many pending signals; try again later");
-      case NO_QUEUE -> noQueue(id);
+      case NO_QUEUE -> unknownQueue(id);
       case QUEUE_GONE ->
           new RefusedException(
               RefusedException.Code.UNKNOWN_WORKFLOW,
               (command instanceof Command.CreateSchedule ? "schedule \"" + id + "\" was not saved" : "workflow \"" + id + "\" was not started")
-                  + ": there is no queue of the name " + queueOf(command) + "; raftoral queue list shows the queues, and queue put creates one");
+                  + ": there is no queue of the name " + quotedQueueName(command) + "; raftoral queue list shows the queues, and queue put creates one");
       case QUEUE_CHANGED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
               "nothing was done to queue \"" + id + "\": somebody else has changed it since you looked at it; look again");
       case TOO_MANY_QUEUES -> new LimitExceededException("queue \"" + id + "\" was not created: the limit on queues is reached");
       case QUEUE_HOLDS_RUNS ->
-          bad("queue \"" + id + "\" was not deleted, as runs wait there: let them begin, or purge it first");
+          badRequest("queue \"" + id + "\" was not deleted, as runs wait there: let them begin, or purge it first");
       case QUEUE_FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: queue " + queueOf(command) + " is full; try again later");
+              "workflow \"" + id + "\" was not started: queue " + quotedQueueName(command) + " is full; try again later");
       case QUEUE_DRAINS ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: queue " + queueOf(command) + " takes no more runs until it is resumed; try again later");
+              "workflow \"" + id + "\" was not started: queue " + quotedQueueName(command) + " takes no more runs until it is resumed; try again later");
       case DUPLICATE ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "workflow \"" + id + "\" was not started in queue " + queueOf(command)
+              "workflow \"" + id + "\" was not started in queue " + quotedQueueName(command)
                   + ": another run waits in the queue under the same deduplication key");
     };
   }
 
-  static RefusedException noRun(String id) {
+  static RefusedException unknownWorkflow(String id) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
         "no workflow has the id \"" + id + "\": raftoral workflow list shows them; or start the workflow first");
   }
 
-  static RefusedException noQueue(String name) {
+  static RefusedException unknownQueue(String name) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
         "there is no queue \"" + name + "\": raftoral queue list shows them; or create it first");
   }
 
-  static RefusedException noSchedule(String id) {
+  static RefusedException unknownSchedule(String id) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
         "no schedule has the id \"" + id + "\": raftoral schedule list shows them; or create the schedule first");
   }
 
-  static RefusedException replaced(String id) {
+  static RefusedException runReplaced(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
         "nothing was done to workflow \"" + id + "\": it was restarted or started anew since the run that this was meant for;"
             + " look at it again");
   }
 
-  static RefusedException ended(String id) {
+  static RefusedException runEnded(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
         "workflow \"" + id + "\" has ended, and takes no more requests: raftoral workflow describe shows how, and restart"

@@ -20,7 +20,7 @@ final class Durability {
   private volatile @Nullable RuntimeException failure;
 
   /** Bytes applied since the last flush started. Confined to the apply thread. */
-  private long bytes;
+  private long unflushedBytes;
 
   Durability(StateStore store, EngineRuntime runtime, long flushBytes, long durableIndex) {
     this.store = store;
@@ -31,7 +31,7 @@ final class Durability {
   }
 
   /** Throws if a background flush has failed. The node must then stop. */
-  void check() {
+  void throwIfFailed() {
     RuntimeException failed = failure;
     if (failed != null) {
       throw new IllegalStateException("the state could not be made durable: " + failed.getMessage(), failed);
@@ -42,13 +42,13 @@ final class Durability {
    * Records that the state is applied up to {@code index}. Starts a background flush once enough bytes have
    * accumulated.
    */
-  void written(long index, long moreBytes) {
+  void recordWritten(long index, long moreBytes) {
     writtenIndex = index;
-    bytes += moreBytes;
-    if (bytes >= flushBytes && !flushing) {
-      bytes = 0;
+    unflushedBytes += moreBytes;
+    if (unflushedBytes >= flushBytes && !flushing) {
+      unflushedBytes = 0;
       flushing = true;
-      runtime.background(this::flushInBackground);
+      runtime.runInBackground(this::flushInBackground);
     }
   }
 
@@ -64,18 +64,18 @@ final class Durability {
 
   /** Flushes synchronously. */
   void flushNow() {
-    check();
+    throwIfFailed();
     flush();
   }
 
   private void flush() {
     long upTo = writtenIndex;
     store.flush();
-    durable(upTo);
+    markDurable(upTo);
   }
 
   /** Records that the state is durable up to {@code index}. */
-  synchronized void durable(long index) {
+  synchronized void markDurable(long index) {
     durableIndex = Math.max(durableIndex, index);
     writtenIndex = Math.max(writtenIndex, index);
   }

@@ -48,22 +48,22 @@ public final class EngineRequests {
    * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key} completes all proposals
    * with that key. Guarded by this; futures are completed outside the lock.
    */
-  private final Map<Key, List<Proposal>> open = new HashMap<>();
+  private final Map<Key, List<Proposal>> pending = new HashMap<>();
 
   /** The number of pending proposals that are starts. The next field counts all others. */
-  private int openStarts;
+  private int pendingStarts;
 
-  private int openOthers;
+  private int pendingOthers;
 
   private volatile @Nullable Proposer proposer;
   private volatile @Nullable Runs runs;
   private volatile @Nullable Ownership ownership;
 
   /** The error for all further requests; null while the node is running. */
-  private volatile @Nullable RaftoralException stopped;
+  private volatile @Nullable RaftoralException stopCause;
 
   /** The reason for rejecting new runs regardless of load; null if there is none. */
-  private volatile @Nullable String heldBack;
+  private volatile @Nullable String startRejectionReason;
 
   /** Written only by the apply thread. */
   private volatile long openRuns;
@@ -71,7 +71,7 @@ public final class EngineRequests {
   /**
    * Identifies a proposal. It includes the workflow ID, because clients may use one request ID for several workflows.
    */
-  private record Key(boolean starts, String workflowId, String requestId) {
+  private record Key(boolean isStart, String workflowId, String requestId) {
     /** All starts of one workflow ID are completed together, regardless of their request IDs. */
     static Key start(String workflowId) {
       return new Key(true, workflowId, "");
@@ -93,7 +93,7 @@ public final class EngineRequests {
     private final Command command;
 
     /** For a start, the existing run whose input it was compared with; null if there was none. */
-    private final @Nullable RunInfo found;
+    private final @Nullable RunInfo existing;
 
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
     private long index = NOT_APPENDED;
@@ -103,7 +103,7 @@ public final class EngineRequests {
       this.key = key;
       this.request = request;
       this.command = command;
-      this.found = found;
+      this.existing = found;
     }
 
     @Override
@@ -116,7 +116,7 @@ public final class EngineRequests {
 
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
-      if (!take(key, this::equals).isEmpty()) {
+      if (!removePending(key, this::equals).isEmpty()) {
         answer.completeExceptionally(
             reason == ProposalResult.Reason.OVERLOADED
                 ? new RefusedException(
@@ -144,8 +144,8 @@ public final class EngineRequests {
   }
 
   /** Supplies the components that need the group. Requests are accepted from then on. */
-  void bind(Proposer opened, Ownership acting, Runs bound) {
-    ownership = acting;
+  void bind(Proposer opened, Ownership currentOwnership, Runs bound) {
+    ownership = currentOwnership;
     runs = bound;
     proposer = opened;
   }
@@ -168,37 +168,37 @@ public final class EngineRequests {
   private CompletableFuture<Answer> propose(Request.Command request) {
     Proposer to = proposer;
     Runs bound = runs;
-    if (to == null || bound == null || stopped != null) {
+    if (to == null || bound == null || stopCause != null) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "node " + config.node() + " is not running; ask another one");
     }
     boolean forOwner = isForOwner(request);
-    if (!(forOwner ? actsFor(request) : to.leads())) {
+    if (!(forOwner ? ownsSlotOf(request) : to.isLeader())) {
       throw noLeader(request);
     }
-    RunInfo found = commands.found(request);
-    Command command = commands.of(request, found, bound);
+    RunInfo found = commands.existingRun(request);
+    Command command = commands.toCommand(request, found, bound);
     if (found != null && command instanceof Command.Start) {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
-      started(answer, found, command, found);
+      completeStart(answer, found, command, found);
       return answer;
     }
-    Proposal proposal = admitted(request, command, found);
+    Proposal proposal = admit(request, command, found);
     if (forOwner) {
       to.proposeAsOwner(command, proposal);
     } else {
       to.propose(command, proposal);
     }
-    RaftoralException why = stopped;
+    RaftoralException why = stopCause;
     if (why != null) {
       stop(why);
     }
     return proposal.answer;
   }
 
-  private boolean actsFor(Request.Command request) {
-    Ownership acting = ownership;
-    return acting != null && acting.epoch(ownerSlot(request)) != Ownership.PASSIVE;
+  private boolean ownsSlotOf(Request.Command request) {
+    Ownership currentOwnership = ownership;
+    return currentOwnership != null && currentOwnership.epoch(ownerSlot(request)) != Ownership.PASSIVE;
   }
 
   /**
@@ -206,19 +206,19 @@ public final class EngineRequests {
    * type that only some nodes run, because the leader may not have the type.
    */
   public boolean isForOwner(Request.Command request) {
-    return request.isForOwner() && !isForNobody(request) || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
+    return request.isForOwner() && !isForUnownedRun(request) || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
   }
 
   /**
    * Whether the request is a signal or cancellation for a run whose type no node can currently execute. These need no
    * workflow code, and the run's next owner will have applied them before it takes over.
    */
-  private boolean isForNobody(Request.Command request) {
-    Ownership acting = ownership;
+  private boolean isForUnownedRun(Request.Command request) {
+    Ownership currentOwnership = ownership;
     return (request instanceof Request.Signal || request instanceof Request.Cancel)
-        && acting != null
-        && !acting.owners().types().isEmpty()
-        && Holder.NOBODY.equals(acting.owners().holder(ownerSlot(request)));
+        && currentOwnership != null
+        && !currentOwnership.owners().types().isEmpty()
+        && Holder.NOBODY.equals(currentOwnership.owners().owner(ownerSlot(request)));
   }
 
   /**
@@ -234,26 +234,26 @@ public final class EngineRequests {
   }
 
   private int ownerSlot(String workflowId, String type, int version) {
-    Ownership acting = ownership;
-    return acting == null || acting.owners().types().isEmpty()
+    Ownership currentOwnership = ownership;
+    return currentOwnership == null || currentOwnership.owners().types().isEmpty()
         ? KeyLayout.slot(workflowId)
-        : acting.owners().slot(workflowId, type, version == 0 ? capabilities.newest(type) : version);
+        : currentOwnership.owners().slot(workflowId, type, version == 0 ? capabilities.newestStartableVersion(type) : version);
   }
 
   /** Explains why no node can execute a request that needs an owner; null if there is an owner, or soon will be. */
-  public @Nullable String nobodyFor(Request.Command request) {
-    Ownership acting = ownership;
-    OwnerTable owners = acting == null ? OwnerTable.NONE : acting.owners();
+  public @Nullable String noOwnerReason(Request.Command request) {
+    Ownership currentOwnership = ownership;
+    OwnerTable owners = currentOwnership == null ? OwnerTable.NONE : currentOwnership.owners();
     int slot = isForOwner(request) ? ownerSlot(request) : 0;
     TypeVersion type = owners.type(slot);
-    return type != null && Holder.NOBODY.equals(owners.holder(slot)) ? capabilities.nobodyFor(type) : null;
+    return type != null && Holder.NOBODY.equals(owners.owner(slot)) ? capabilities.noCapableNodeMessage(type) : null;
   }
 
   /** Returns the slot whose owner executes a workflow ID. The workflow need not exist. */
   public int ownerSlot(String workflowId) {
-    Ownership acting = ownership;
+    Ownership currentOwnership = ownership;
     // Read the store only if some types have dedicated slots.
-    RunInfo info = acting == null || acting.owners().types().isEmpty() ? null : reader.info(workflowId);
+    RunInfo info = currentOwnership == null || currentOwnership.owners().types().isEmpty() ? null : reader.info(workflowId);
     return info == null ? KeyLayout.slot(workflowId) : info.ownerSlot();
   }
 
@@ -263,46 +263,46 @@ public final class EngineRequests {
         request.shown() + " was rejected: this node is not the leader, or does not own the workflow; try again");
   }
 
-  private Proposal admitted(Request.Command request, Command command, @Nullable RunInfo found) {
-    boolean begins = start(command) != null;
+  private Proposal admit(Request.Command request, Command command, @Nullable RunInfo found) {
+    boolean isStart = startOf(command) != null;
     // Queued runs do not count towards the limit on open runs: their queue has its own limit.
-    boolean waits = command instanceof Command.StartAgain again && again.queue() != null;
-    String busy = waits ? tooMuchToDo() : begins ? busy() : null;
+    boolean isQueued = command instanceof Command.StartWithOptions again && again.queue() != null;
+    String rejection = isQueued ? overloadReason() : isStart ? startRejection() : null;
     int max = config.limits().maxOutstandingStarts();
-    Key key = begins ? Key.start(request.workflowId()) : new Key(false, request.workflowId(), request.requestId());
+    Key key = isStart ? Key.start(request.workflowId()) : new Key(false, request.workflowId(), request.requestId());
     Proposal proposal = new Proposal(key, request, command, found);
-    if (busy != null || !add(proposal, max)) {
-      if (begins) {
+    if (rejection != null || !tryRegister(proposal, max)) {
+      if (isStart) {
         refusedStarts.increment();
       }
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          request.shown() + " was rejected: " + (busy == null ? max + " other requests are in flight" : busy) + "; try again later");
+          request.shown() + " was rejected: " + (rejection == null ? max + " other requests are in flight" : rejection) + "; try again later");
     }
     return proposal;
   }
 
-  private static Command.@Nullable Start start(Command command) {
+  private static Command.@Nullable Start startOf(Command command) {
     return switch (command) {
       case Command.Start start -> start;
-      case Command.StartAgain again -> again.start();
+      case Command.StartWithOptions again -> again.start();
       default -> null;
     };
   }
 
   /** Rejects new runs with the reason {@code why}. Passing null accepts them again. */
-  public void holdBack(@Nullable String why) {
-    heldBack = why;
+  public void rejectStarts(@Nullable String why) {
+    startRejectionReason = why;
   }
 
   /** Whether new runs are currently accepted. */
-  boolean admits() {
-    return busy() == null;
+  boolean acceptsStarts() {
+    return startRejection() == null;
   }
 
   /** Returns the reason for rejecting new runs; null if they are accepted. Running work is not affected. */
-  private @Nullable String busy() {
-    String held = tooMuchToDo();
+  private @Nullable String startRejection() {
+    String held = overloadReason();
     if (held != null) {
       return held;
     }
@@ -311,9 +311,9 @@ public final class EngineRequests {
   }
 
   /** Returns the reason for rejecting all new runs, including queued ones; null if the node is not overloaded. */
-  private @Nullable String tooMuchToDo() {
-    String held = heldBack == null ? memoryRejection() : heldBack;
-    return held == null && isLogFull()
+  private @Nullable String overloadReason() {
+    String held = startRejectionReason == null ? memoryRejection() : startRejectionReason;
+    return held == null && isLogOverloaded()
         ? "the leader has more to do than it can write down, and lets running workflows go first"
         : held;
   }
@@ -323,14 +323,14 @@ public final class EngineRequests {
     return bound == null ? null : bound.memory().startRejection();
   }
 
-  private boolean isLogFull() {
+  private boolean isLogOverloaded() {
     Proposer to = proposer;
     return to != null && to.isOverloaded();
   }
 
   /** Whether new runs are rejected so that running ones can finish. */
   boolean isOverloaded() {
-    return tooMuchToDo() != null;
+    return overloadReason() != null;
   }
 
   /** The number of starts that were rejected because of overload. */
@@ -343,69 +343,69 @@ public final class EngineRequests {
   /**
    * Registers a proposal. Returns false if {@code max} proposals of its kind (starts or others) are already pending.
    */
-  private synchronized boolean add(Proposal proposal, int max) {
-    if ((proposal.key.starts ? openStarts : openOthers) >= max) {
+  private synchronized boolean tryRegister(Proposal proposal, int max) {
+    if ((proposal.key.isStart ? pendingStarts : pendingOthers) >= max) {
       return false;
     }
-    open.computeIfAbsent(proposal.key, any -> new ArrayList<>()).add(proposal);
-    count(proposal, 1);
+    pending.computeIfAbsent(proposal.key, any -> new ArrayList<>()).add(proposal);
+    adjustPendingCount(proposal, 1);
     return true;
   }
 
-  private void count(Proposal proposal, int more) {
-    if (proposal.key.starts) {
-      openStarts += more;
+  private void adjustPendingCount(Proposal proposal, int delta) {
+    if (proposal.key.isStart) {
+      pendingStarts += delta;
     } else {
-      openOthers += more;
+      pendingOthers += delta;
     }
   }
 
   private synchronized int outstandingStarts() {
-    return openStarts;
+    return pendingStarts;
   }
 
   /** Removes and returns the matching proposals with this key. The caller must complete them. */
-  private synchronized List<Proposal> take(Key key, Predicate<? super Proposal> which) {
-    List<Proposal> same = open.get(key);
+  private synchronized List<Proposal> removePending(Key key, Predicate<? super Proposal> which) {
+    List<Proposal> same = pending.get(key);
     if (same == null) {
       return List.of();
     }
     List<Proposal> taken = new ArrayList<>();
     same.removeIf(proposal -> which.test(proposal) && taken.add(proposal));
     if (same.isEmpty()) {
-      open.remove(key);
+      pending.remove(key);
     }
-    taken.forEach(proposal -> count(proposal, -1));
+    taken.forEach(proposal -> adjustPendingCount(proposal, -1));
     return taken;
   }
 
   /** Removes and returns all matching proposals. The caller must complete them. */
-  private synchronized List<Proposal> take(Predicate<? super Proposal> which) {
-    if (open.isEmpty()) {
+  private synchronized List<Proposal> removePending(Predicate<? super Proposal> which) {
+    if (pending.isEmpty()) {
       return List.of();
     }
     List<Proposal> taken = new ArrayList<>();
-    open.values()
+    pending.values()
         .removeIf(
             same -> {
               same.removeIf(proposal -> which.test(proposal) && taken.add(proposal));
               return same.isEmpty();
             });
-    taken.forEach(proposal -> count(proposal, -1));
+    taken.forEach(proposal -> adjustPendingCount(proposal, -1));
     return taken;
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
 
   /** Handles an applied start, which either created a run or found an existing one. */
-  void applied(Applied.Started started) {
-    started(started.info());
+  void onApplied(Applied.Started started) {
+    completeStarts(started.info());
   }
 
-  private void started(RunInfo info) {
-    for (Proposal proposal : take(Key.start(info.workflowId()), any -> true)) {
-      if (isHeard(proposal)) {
-        started(proposal.answer, info, proposal.command, proposal.found);
+  private void completeStarts(RunInfo info) {
+    for (Proposal proposal : removePending(Key.start(info.workflowId()), any -> true)) {
+      if (confirmOwnerOrFail(proposal)) {
+        completeStart(proposal.answer, info, proposal.command, proposal.existing);
       }
     }
   }
@@ -415,18 +415,18 @@ public final class EngineRequests {
    * <b>Heard by its owner</b>: a request is acknowledged by the process that owns the workflow at the request's
    * position in the log. If ownership has moved, the client must retry on the new owner.
    */
-  private boolean isHeard(Proposal proposal) {
+  private boolean confirmOwnerOrFail(Proposal proposal) {
     Request.Command request = proposal.request;
-    boolean heard = !request.isForOwner() || ownership == null || !ownership.owners().inForce() || actsFor(request) || isForNobody(request);
-    if (!heard) {
+    boolean isOwner = !request.isForOwner() || ownership == null || !ownership.owners().isInEffect() || ownsSlotOf(request) || isForUnownedRun(request);
+    if (!isOwner) {
       proposal.answer.completeExceptionally(noLeader(proposal.request));
     }
-    return heard;
+    return isOwner;
   }
 
   /** Completes a start with the run that it created or found. Fails it if that run has a different type or input. */
-  private static void started(CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
-    Command.Start start = Objects.requireNonNull(start(command));
+  private static void completeStart(CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
+    Command.Start start = Objects.requireNonNull(startOf(command));
     Envelopes.Comparison same = info.compareStart(start.type(), start.input());
     if (same == Envelopes.Comparison.UNKNOWN && found != null && Arrays.equals(found.startInput(), info.startInput())) {
       // If the inputs were equal, the command would have reused the run's stored bytes.
@@ -451,9 +451,9 @@ public final class EngineRequests {
   }
 
   /** Handles any other applied request, including one that had no effect. */
-  void applied(Applied.Requested request) {
-    for (Proposal proposal : take(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
-      if (!isHeard(proposal)) {
+  void onApplied(Applied.RequestHandled request) {
+    for (Proposal proposal : removePending(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
+      if (!confirmOwnerOrFail(proposal)) {
         continue;
       }
       RaftoralException refusal = Commands.refusal(request, proposal.command);
@@ -463,9 +463,9 @@ public final class EngineRequests {
         proposal.answer.completeExceptionally(refusal);
       }
     }
-    if (request.reception() != Applied.Reception.ACCEPTED && request.reception() != Applied.Reception.KNOWN) {
+    if (request.status() != Applied.RequestStatus.ACCEPTED && request.status() != Applied.RequestStatus.KNOWN) {
       // The request may be a start whose signal was rejected by the run, or whose run was rejected by the queue.
-      take(Key.start(request.workflowId()), proposal -> proposal.request.requestId().equals(request.requestId()))
+      removePending(Key.start(request.workflowId()), proposal -> proposal.request.requestId().equals(request.requestId()))
           .forEach(proposal -> proposal.answer.completeExceptionally(Objects.requireNonNull(Commands.refusal(request, proposal.command))));
     }
   }
@@ -474,9 +474,9 @@ public final class EngineRequests {
    * Records the applied index, its term and the number of open runs, and fails the proposals that are now known to be
    * lost.
    */
-  void appliedUpTo(long index, long term, long open) {
+  void onAppliedUpTo(long index, long term, long open) {
     openRuns = open;
-    take(proposal -> proposal.isLost(index, term))
+    removePending(proposal -> proposal.isLost(index, term))
         .forEach(proposal -> proposal.answer.completeExceptionally(noLeader(proposal.request)));
   }
 
@@ -484,22 +484,22 @@ public final class EngineRequests {
    * Completes the pending starts that an installed snapshot contains, so that they are not reported as lost. Other
    * requests are deduplicated when the client retries them.
    */
-  void restored() {
+  void onSnapshotRestored() {
     List<Key> asked;
     synchronized (this) {
-      asked = open.keySet().stream().filter(Key::starts).toList();
+      asked = pending.keySet().stream().filter(Key::isStart).toList();
     }
     for (Key start : asked) {
       RunInfo info = reader.info(start.workflowId);
       if (info != null) {
-        started(info);
+        completeStarts(info);
       }
     }
   }
 
   /** Fails all pending requests and rejects later ones, because the node is stopping. */
   void stop(RaftoralException why) {
-    stopped = why;
-    take(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(why));
+    stopCause = why;
+    removePending(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(why));
   }
 }

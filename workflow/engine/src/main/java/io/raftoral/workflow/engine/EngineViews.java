@@ -59,10 +59,10 @@ public final class EngineViews {
    * The maximum total size of the values in a run description. It is below the response limit to leave space for other
    * fields.
    */
-  private static final int MAX_SHOWN_BYTES = 2 << 20;
+  private static final int MAX_DISPLAY_BYTES = 2 << 20;
 
   /** The end of the year 9999. Deadlines are capped to this for display, because they can be as large as any long. */
-  private static final long MAX_SHOWN_MS = 253_402_300_799_000L;
+  private static final long MAX_DISPLAY_TIME_MS = 253_402_300_799_000L;
 
   private final EngineConfig config;
   private final WorkflowTypes types;
@@ -107,7 +107,7 @@ public final class EngineViews {
       }
       case Request.Describe describe -> {
         RunDescription run = describe(describe.workflowId(), describe.run());
-        yield run == null ? unknown(describe.workflowId(), describe.run()) : new Answer.Described(run);
+        yield run == null ? unknownRun(describe.workflowId(), describe.run()) : new Answer.Described(run);
       }
       case Request.History history -> {
         HistoryPage page = history(history.workflowId(), history.pageToken(), history.limit());
@@ -122,7 +122,7 @@ public final class EngineViews {
     };
   }
 
-  private Answer unknown(String id, long run) {
+  private Answer unknownRun(String id, long run) {
     return run == Request.Describe.NEWEST || !exists(id)
         ? Answer.unknown(id)
         : new Answer.Refused(
@@ -146,7 +146,7 @@ public final class EngineViews {
     }
     QueueDescription found = reader.queue(name, clock.nowMs());
     return found == null
-        ? new Answer.Refused(Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.noQueue(name).getMessage()))
+        ? new Answer.Refused(Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.unknownQueue(name).getMessage()))
         : new Answer.Queues(List.of(found));
   }
 
@@ -157,7 +157,7 @@ public final class EngineViews {
 
   /** Whether this node has applied the start of a run with this workflow ID. */
   public boolean exists(String id) {
-    return reader.has(id);
+    return reader.hasWorkflow(id);
   }
 
   /** Describes the latest run of a workflow ID; null if this node has none. */
@@ -179,7 +179,7 @@ public final class EngineViews {
               entry.position(),
               entry.outcome().kind(),
               entry.outcome().name(),
-              shown(entry.outcome()),
+              displayValue(entry.outcome()),
               entry.author().epoch()));
     }
     Result result = head.status().ended() ? reader.result(info, head) : Result.UNKNOWN;
@@ -189,54 +189,54 @@ public final class EngineViews {
     if (result instanceof Result.Value value) {
       shown.add(value.json());
     }
-    int share = share(shown);
+    int maxBytes = maxBytesPerValue(shown);
     Map<String, String> variables = new LinkedHashMap<>();
-    values.forEach((name, json) -> variables.put(name, text(share, json)));
+    values.forEach((name, json) -> variables.put(name, truncateForDisplay(maxBytes, json)));
     Runs open = runs.get();
     RunProblem problem = open == null ? null : open.problem(info.run());
     List<RunActivity> activities = finder.activities(info, head);
     return new RunDescription(
         finder.summary(info, head, activities),
-        text(share, info.input()),
-        result instanceof Result.Value value ? text(share, value.json()) : null,
+        truncateForDisplay(maxBytes, info.input()),
+        result instanceof Result.Value value ? truncateForDisplay(maxBytes, value.json()) : null,
         result instanceof Result.Failure failure ? failure.type() : null,
         result instanceof Result.Failure failure ? failure.message() : null,
         variables,
         journal,
         problem == null ? null : problem.message(),
         result instanceof Result.Failure failure ? failure.trace() : null,
-        activities.stream().map(each -> reported(info, each)).toList(),
+        activities.stream().map(each -> withReportedProgress(info, each)).toList(),
         info.origin().headers(),
         info.origin().previous(),
         reader.divergences(info),
         head.status().ended() ? List.of() : reader.signalNames(info, RunDescription.MAX_SIGNALS),
-        finder.parent(info),
+        finder.parentWorkflowId(info),
         null,
         reader.actions(info, RunDescription.MAX_ACTIONS));
   }
 
-  private RunActivity reported(RunInfo info, RunActivity doing) {
+  private RunActivity withReportedProgress(RunInfo info, RunActivity doing) {
     byte[] json = doing.reportedAt() == null ? null : reader.progress(info, BranchPath.ofLabel(doing.branch()));
-    return json == null ? doing : doing.withReported(text(RunActivity.MAX_REPORTED, json));
+    return json == null ? doing : doing.withReported(truncateForDisplay(RunActivity.MAX_REPORTED, json));
   }
 
   /**
    * Returns the size limit for each value. If the total is too large, every value gets an equal share of the maximum.
    */
-  private static int share(Collection<byte[]> values) {
+  private static int maxBytesPerValue(Collection<byte[]> values) {
     long bytes = values.stream().mapToLong(value -> value.length).sum();
-    return bytes <= MAX_SHOWN_BYTES ? Integer.MAX_VALUE : MAX_SHOWN_BYTES / values.size();
+    return bytes <= MAX_DISPLAY_BYTES ? Integer.MAX_VALUE : MAX_DISPLAY_BYTES / values.size();
   }
 
   /**
    * Returns a value's JSON for display. A truncated value is no longer valid JSON, and ends with a note that says so.
    */
-  private static String text(int share, byte[] json) {
+  private static String truncateForDisplay(int maxBytes, byte[] json) {
     String text = Payloads.text(json);
-    return json.length <= share
+    return json.length <= maxBytes
         ? text
         // A char takes up to three bytes in UTF-8.
-        : Texts.start(text, Math.max(1, share / 3)) + "… (" + json.length + " bytes in all, too long to be shown)";
+        : Texts.start(text, Math.max(1, maxBytes / 3)) + "… (" + json.length + " bytes in all, too long to be shown)";
   }
 
   /** Returns a page of the runs that match the filter. */
@@ -264,7 +264,7 @@ public final class EngineViews {
     byte[] from = HexFormat.of().parseHex(token.group(2));
     StateReader.JournalPage page = reader.journalPage(info, from, limit);
     List<HistoryEntry> entries = new ArrayList<>();
-    for (StateReader.JournalPage.Filled filled : page.entries()) {
+    for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
       entries.add(
           new HistoryEntry(
               filled.branch().label(),
@@ -272,59 +272,59 @@ public final class EngineViews {
               Instant.ofEpochMilli(filled.entry().timeMs()),
               filled.entry().outcome().kind(),
               filled.entry().outcome().name(),
-              shown(filled.entry().outcome()),
+              displayValue(filled.entry().outcome()),
               filled.entry().author().epoch(),
-              filled.entry().outcome() instanceof Outcome.EffectDone ? key(info, filled) : "",
+              filled.entry().outcome() instanceof Outcome.EffectDone ? idempotencyKey(info, filled) : "",
               filled.entry().outcome() instanceof Outcome.EffectDone effect ? Payloads.text(effect.input()) : ""));
     }
     // An older node may serve the next page, and cannot parse a cursor that points past the last entry of a branch.
-    String next = HexFormat.of().formatHex(capabilities.format() >= Format.THIRD ? page.after() : page.next());
+    String next = HexFormat.of().formatHex(capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
     return new HistoryPage(entries, next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
   }
 
   /** Returns the idempotency key of a side effect; empty if the run that executed the effect is unknown. */
-  private String key(RunInfo info, StateReader.JournalPage.Filled filled) {
-    RunInfo made = info;
-    boolean kept = filled.entry().author().incarnation() == 0;
-    if (kept && filled.entry().timeMs() >= info.startedMs()) {
+  private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry filled) {
+    RunInfo executingRun = info;
+    boolean copiedByRestart = filled.entry().author().incarnation() == 0;
+    if (copiedByRestart && filled.entry().timeMs() >= info.startedMs()) {
       // The run was restarted in an older format, which does not record the entry's original time.
       return "";
     }
     // An entry that a restart copied keeps the key of the run that executed it.
-    while (kept && made != null && filled.entry().timeMs() < made.startedMs()) {
-      made = made.origin().restartOf() == RunInfo.Origin.NOBODY ? null : reader.info(info.workflowId(), made.origin().restartOf());
+    while (copiedByRestart && executingRun != null && filled.entry().timeMs() < executingRun.startedMs()) {
+      executingRun = executingRun.origin().restartOf() == RunInfo.Origin.NO_RUN ? null : reader.info(info.workflowId(), executingRun.origin().restartOf());
     }
     Runs open = runs.get();
-    return made == null || open == null ? "" : open.operationKey(made, filled.branch(), filled.entry().position());
+    return executingRun == null || open == null ? "" : open.operationKey(executingRun, filled.branch(), filled.entry().position());
   }
 
   /** Formats an outcome's value for display. */
-  private static String shown(Outcome outcome) {
+  private static String displayValue(Outcome outcome) {
     return switch (outcome) {
-      case Outcome.Assigned a -> shown(a.result());
-      case Outcome.EffectDone e -> shown(e.result());
-      case Outcome.Computed c -> shown(c.result());
-      case Outcome.TimerSet t -> Instant.ofEpochMilli(Math.min(t.deadlineMs(), MAX_SHOWN_MS)).toString();
+      case Outcome.Assigned a -> displayValue(a.result());
+      case Outcome.EffectDone e -> displayValue(e.result());
+      case Outcome.Computed c -> displayValue(c.result());
+      case Outcome.TimerSet t -> Instant.ofEpochMilli(Math.min(t.deadlineMs(), MAX_DISPLAY_TIME_MS)).toString();
       case Outcome.TimerFired t -> Instant.ofEpochMilli(t.atMs()).toString();
       case Outcome.TimeRead t -> Instant.ofEpochMilli(t.timeMs()).toString();
       case Outcome.UuidDrawn u -> u.uuid().toString();
       case Outcome.LimitReached l -> l.message();
-      case Outcome.Ended e -> shown(e.result());
+      case Outcome.Ended e -> displayValue(e.result());
       case Outcome.Received r ->
-          Payloads.text(r.entry().value()) + (r.unreadable().isEmpty() ? "" : " (ignored: " + r.unreadable() + ")");
+          Payloads.text(r.entry().value()) + (r.decodeError().isEmpty() ? "" : " (ignored: " + r.decodeError() + ")");
       case Outcome.NothingReceived n -> "";
-      case Outcome.Answered a -> shown(a.result());
+      case Outcome.Answered a -> displayValue(a.result());
       case Outcome.Cancelled c -> c.reason();
       case Outcome.Forked f -> f.children() + " branches";
       case Outcome.Joined j -> j.decidedBy() < 0 ? "all" : "branch " + j.decidedBy();
-      case Outcome.BranchEnded b -> shown(b.result());
+      case Outcome.BranchEnded b -> displayValue(b.result());
       case Outcome.ChildStarted c -> Payloads.text(c.start().input());
-      case Outcome.ChildEnded c -> shown(c.result());
+      case Outcome.ChildEnded c -> displayValue(c.result());
       case Outcome.VersionMarked v -> String.valueOf(v.version());
     };
   }
 
-  private static String shown(Result result) {
+  private static String displayValue(Result result) {
     return switch (result) {
       case Result.Value v -> Payloads.text(v.json());
       case Result.Failure f -> f.trace();
@@ -338,7 +338,7 @@ public final class EngineViews {
    * @throws RefusedException with code {@code BAD_REQUEST} if the query does not exist or fails
    */
   public byte @Nullable [] query(String id, String name, byte[] argumentJson) {
-    return queries.answer(id, name, argumentJson);
+    return queries.execute(id, name, argumentJson);
   }
 
   /** Whether the run's type is limited to certain nodes and is not registered on this one. */
@@ -353,16 +353,16 @@ public final class EngineViews {
     return info == null ? "" : info.type();
   }
 
-  /** Whether {@link #forClients} has to convert the results of any registered type. */
-  public boolean resultsDiffer() {
-    return types.resultsDiffer();
+  /** Whether {@link #toClientEncoding} has to convert the results of any registered type. */
+  public boolean needsResultConversion() {
+    return types.hasResultsToConvert();
   }
 
   /**
    * Converts a run's result to the encoding that clients of every release can read. Reads the store, so it must not be
    * called on the apply thread.
    */
-  public RunEnd forClients(RunEnd end) {
+  public RunEnd toClientEncoding(RunEnd end) {
     RunInfo info = end.outcome() instanceof Result.Value ? reader.info(end.workflowId()) : null;
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
     if (!(end.outcome() instanceof Result.Value value) || info == null || type == null || info.run() != end.run()
@@ -412,20 +412,20 @@ public final class EngineViews {
   /**
    * Applies an operator's decision about a replica that is blocked on this node.
    *
-   * @param again true to rebuild the replica from the journal; false to stop following the run until this node is
+   * @param rebuild true to rebuild the replica from the journal; false to stop following the run until this node is
    *     active for it
    * @return the state of the replica afterwards
    */
-  public RunReplica decide(String id, boolean again) {
+  public RunReplica resolveBlocked(String id, boolean rebuild) {
     RunInfo info = reader.info(id);
     if (info != null) {
-      boundRuns().decide(info.run(), again);
+      boundRuns().resolveBlocked(info.run(), rebuild);
     }
     return replica(id);
   }
 
   /** Returns this node's announcement: its format and its registered types, sorted by name and version. */
-  public List<TypeVersion> types() {
+  public List<TypeVersion> announcedTypes() {
     if (config.format() == Format.FIRST) {
       return types.all();
     }
@@ -444,8 +444,8 @@ public final class EngineViews {
   }
 
   /** Returns the members that have never announced their types. */
-  public List<Long> silentMembers() {
-    return capabilities.silent();
+  public List<Long> unannouncedMembers() {
+    return capabilities.unannouncedMembers();
   }
 
   /** Returns the types that each node has announced, by node ID. */

@@ -17,7 +17,7 @@ import java.util.List;
  */
 public final class Leadership {
   /** How long a transfer may take before the next voter is tried, in milliseconds. */
-  static final long TRANSFER_MS = 2_000;
+  static final long TRANSFER_TIMEOUT_MS = 2_000;
 
   private final EngineRuntime runtime;
 
@@ -25,7 +25,7 @@ public final class Leadership {
   private volatile List<Long> voters = List.of();
 
   private volatile RoleChange role = new RoleChange(0, Message.NOBODY, false);
-  private volatile long changes;
+  private volatile long leaderChanges;
 
   /** The term of the last applied entry. */
   private volatile long appliedTerm;
@@ -40,11 +40,11 @@ public final class Leadership {
   private long lastLeader = Message.NOBODY;
 
   /** The last term in which this node was leader; 0 if it never was. */
-  private long ledTerm;
+  private long lastLedTerm;
 
   Leadership(EngineRuntime runtime, long appliedTerm) {
     this.runtime = runtime;
-    applied(appliedTerm);
+    onApplied(appliedTerm);
   }
 
   /** Sets the task that runs whenever this node is about to act as leader. It must be fast. */
@@ -58,8 +58,8 @@ public final class Leadership {
   }
 
   /** Returns the number of leader changes that this node has observed. */
-  public long changes() {
-    return changes;
+  public long leaderChanges() {
+    return leaderChanges;
   }
 
   /** Returns the term of the last entry applied on this node. */
@@ -79,14 +79,14 @@ public final class Leadership {
   void transfer(Group group, Proposer proposer, Runs runs, long node) {
     RoleChange now = role;
     if (!(now.leads() && node == now.leader()) && voters.contains(node)) {
-      ask(group, proposer, node, runs.handOver());
+      attemptTransfer(group, proposer, node, runs.prepareLeadershipTransfer());
     }
   }
 
-  private void ask(Group group, Proposer proposer, long node, long term) {
-    if (term != Proposer.PASSIVE && proposer.leads(term)) {
+  private void attemptTransfer(Group group, Proposer proposer, long node, long term) {
+    if (term != Proposer.PASSIVE && proposer.isLeader(term)) {
       group.transferLeadership(node, term);
-      runtime.schedule(TRANSFER_MS, () -> ask(group, proposer, another(node), term));
+      runtime.schedule(TRANSFER_TIMEOUT_MS, () -> attemptTransfer(group, proposer, nextVoter(node), term));
     }
   }
 
@@ -94,7 +94,7 @@ public final class Leadership {
    * Returns the voter after {@code node} in ID order, wrapping around. Selecting this node wastes one attempt, unless
    * it has become the only voter. In that case it starts a new term.
    */
-  private long another(long node) {
+  private long nextVoter(long node) {
     return voters.stream()
         .filter(voter -> voter > node)
         .findFirst()
@@ -103,31 +103,31 @@ public final class Leadership {
 
   // ------------------------------------------------------------------------------------- the apply thread
 
-  void voters(List<Long> present) {
+  void setVoters(List<Long> present) {
     voters = present;
   }
 
   /** Whether {@code asked} is the last term in which this node was leader. */
-  boolean ledLastIn(long asked) {
-    return ledTerm == asked;
+  boolean isLastLedTerm(long candidateTerm) {
+    return lastLedTerm == candidateTerm;
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the apply thread writes
-  void changed(RoleChange change) {
+  void onRoleChanged(RoleChange change) {
     role = change;
     term = Math.max(term, change.term());
     if (change.leader() != Message.NOBODY && change.leader() != lastLeader) {
       lastLeader = change.leader();
-      changes++;
+      leaderChanges++;
     }
     if (change.leads()) {
-      ledTerm = change.term();
+      lastLedTerm = change.term();
       onLeading.run();
     }
   }
 
   /** Records the term of an applied entry. */
-  final void applied(long entryTerm) {
+  final void onApplied(long entryTerm) {
     appliedTerm = entryTerm;
     term = Math.max(term, entryTerm);
   }

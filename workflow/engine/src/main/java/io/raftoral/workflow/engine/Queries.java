@@ -44,12 +44,12 @@ final class Queries {
   }
 
   /** Returns the query result as JSON; null if no run has this workflow ID. */
-  byte @Nullable [] answer(String id, String name, byte[] argumentJson) {
+  byte @Nullable [] execute(String id, String name, byte[] argumentJson) {
     RunInfo newest = reader.info(id);
     if (newest == null) {
       return null;
     }
-    RunInfo info = shown(newest);
+    RunInfo info = visibleRun(newest);
     Map<String, byte[]> variables = reader.variables(info);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
@@ -58,14 +58,14 @@ final class Queries {
       throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node is in safe mode and executes no queries; ask another one");
     }
     if (query != null) {
-      return answer(newest, info, query, argumentJson, variables);
+      return execute(newest, info, query, argumentJson, variables);
     }
     byte[] variable = variables.get(name);
     if (variable == null && open != null) {
-      variable = open.initial(info.run(), name);
+      variable = open.initialValue(info.run(), name);
     }
     if (variable != null) {
-      return seal(types.forClients(info, name, open("variable " + name + " of " + id, variable)));
+      return seal(types.convertForClients(info, name, open("variable " + name + " of " + id, variable)));
     }
     throw new RefusedException(
         RefusedException.Code.BAD_REQUEST,
@@ -93,20 +93,20 @@ final class Queries {
    * Selects the run whose variables a query sees. A run that has just continued as new has assigned nothing yet, so
    * its predecessor is used until it first waits or calls a side effect.
    */
-  private RunInfo shown(RunInfo newest) {
+  private RunInfo visibleRun(RunInfo newest) {
     RunInfo.Origin origin = newest.origin();
     Runs open = runs.get();
-    if (origin.previous() == RunInfo.Origin.NOBODY || origin.restartOf() != RunInfo.Origin.NOBODY || open == null) {
+    if (origin.previous() == RunInfo.Origin.NO_RUN || origin.restartOf() != RunInfo.Origin.NO_RUN || open == null) {
       return newest;
     }
     RunHead head = reader.head(newest);
-    boolean begins = !head.status().ended() && open.hasJustBegun(newest.run(), head.checkpoints());
+    boolean begins = !head.status().ended() && open.hasJustStarted(newest.run(), head.checkpoints());
     RunInfo before = begins ? reader.info(newest.slot(), origin.previous()) : null;
     return before == null ? newest : before;
   }
 
   @SuppressWarnings("NullAway") // an argument is null only if A may be
-  private <A extends @Nullable Object, R extends @Nullable Object> byte[] answer(
+  private <A extends @Nullable Object, R extends @Nullable Object> byte[] execute(
       RunInfo newest, RunInfo info, WorkflowQuery<A, R> query, byte[] argumentJson, Map<String, byte[]> variables) {
     String what = "query " + query.name() + " of " + info.workflowId();
     try {
@@ -114,26 +114,26 @@ final class Queries {
       @SuppressWarnings("unchecked") // the query declares the argument type
       A argument = (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       R answer;
-      try (WorkflowLog.Context _ = WorkflowLog.Context.of(info)) {
-        answer = query.code().answer(new Committed(newest, info, variables), argument);
+      try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {
+        answer = query.code().answer(new CommittedRunState(newest, info, variables), argument);
       }
       return seal(Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
-      WorkflowLog.failed(what, envelopes.areSecret() ? SealedResults.discreet(failure) : failure);
+      WorkflowLog.logFailure(what, envelopes.areSecret() ? SealedResults.discreet(failure) : failure);
       throw new RefusedException(RefusedException.Code.BAD_REQUEST, what + " failed: " + failure.causes());
     }
   }
 
   /** The committed state of a run, as query code sees it. */
-  private final class Committed implements RunState {
+  private final class CommittedRunState implements RunState {
     private final RunInfo newest;
     private final RunInfo info;
     private final Map<String, byte[]> variables;
 
-    Committed(RunInfo newest, RunInfo info, Map<String, byte[]> variables) {
+    CommittedRunState(RunInfo newest, RunInfo info, Map<String, byte[]> variables) {
       this.newest = newest;
       this.info = info;
       this.variables = variables;

@@ -4,7 +4,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.state.model.Command.Ref;
+import io.raftoral.workflow.engine.state.model.Command.RunRef;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.PermitReader;
@@ -45,14 +45,14 @@ final class QueueDiagnosis {
   private final Map<String, QueueLimitsInUse> queues = new HashMap<>();
 
   /** The waits of each visited run. Empty for a run that is known to make progress. */
-  private final Map<Ref, List<Wait>> graph = new HashMap<>();
+  private final Map<RunRef, List<Wait>> graph = new HashMap<>();
 
   /**
    * Blocks a wait if at least {@code needed} of {@code runs} are deadlocked.
    *
    * @param limit describes the queue limit; empty if the wait is for a child, which is then the only run
    */
-  private record Obstacle(List<Ref> runs, int needed, String limit) {}
+  private record Obstacle(List<RunRef> runs, int needed, String limit) {}
 
   /** What one branch waits for. Any one obstacle is enough to block it. */
   private record Wait(List<Obstacle> obstacles) {}
@@ -73,7 +73,7 @@ final class QueueDiagnosis {
    * @param head null if the run is known to be awake
    */
   static boolean applies(@Nullable RunHead head, List<RunActivity> waits) {
-    boolean effectsMayWait = head == null || !head.asleep() || !head.turns().isEmpty();
+    boolean effectsMayWait = head == null || !head.isAsleep() || !head.parkedWaiters().isEmpty();
     return waits.stream().anyMatch(wait -> isChild(wait) || effectsMayWait && isQueue(wait));
   }
 
@@ -83,7 +83,7 @@ final class QueueDiagnosis {
       return waits;
     }
     // Every deadlock includes a run that holds a permit, so other runs need not be searched.
-    String deadlock = run.origin().queued() == null ? null : deadlock(new Ref(run.run(), run.slot()));
+    String deadlock = run.origin().queued() == null ? null : deadlock(new RunRef(run.run(), run.slot()));
     return waits.stream().map(wait -> annotate(wait, deadlock)).toList();
   }
 
@@ -111,13 +111,13 @@ final class QueueDiagnosis {
   // ------------------------------------------------------------------------------------------ the search
 
   /** Explains why a run is deadlocked, or returns null if it is not. */
-  private @Nullable String deadlock(Ref root) {
+  private @Nullable String deadlock(RunRef root) {
     if (!graph.containsKey(root)) {
       removeProgressing(visit(root));
     }
     // Follows the chain of children to the limit at which it ends.
-    Set<Ref> seen = new HashSet<>();
-    for (Ref run = root; isDeadlocked(run) && seen.add(run); ) {
+    Set<RunRef> seen = new HashSet<>();
+    for (RunRef run = root; isDeadlocked(run) && seen.add(run); ) {
       Obstacle obstacle = waits(run).getFirst().obstacles().stream().filter(this::blocks).findFirst().orElseThrow();
       if (!obstacle.limit().isEmpty()) {
         return "deadlock: every permit of " + obstacle.limit() + " is held by a run that is itself waiting for a permit, through a child or a"
@@ -129,12 +129,12 @@ final class QueueDiagnosis {
   }
 
   /** Adds the runs that are reachable from {@code root} to the graph, and returns them. */
-  private List<Ref> visit(Ref root) {
-    List<Ref> added = new ArrayList<>();
+  private List<RunRef> visit(RunRef root) {
+    List<RunRef> added = new ArrayList<>();
     IdentityHashMap<Obstacle, Boolean> expanded = new IdentityHashMap<>();
-    Deque<Ref> pending = new ArrayDeque<>(List.of(root));
+    Deque<RunRef> pending = new ArrayDeque<>(List.of(root));
     while (!pending.isEmpty() && added.size() < MAX_RUNS) {
-      Ref run = pending.removeFirst();
+      RunRef run = pending.removeFirst();
       if (!graph.containsKey(run)) {
         graph.put(run, readWaits(run));
         added.add(run);
@@ -146,12 +146,12 @@ final class QueueDiagnosis {
     return added;
   }
 
-  private void removeProgressing(List<Ref> runs) {
+  private void removeProgressing(List<RunRef> runs) {
     for (boolean removed = true; removed; ) {
       removed = false;
       // Many runs share an obstacle. A verdict that is outdated within a pass is corrected by the next pass.
       IdentityHashMap<Obstacle, Boolean> blocking = new IdentityHashMap<>();
-      for (Ref run : runs.reversed()) {
+      for (RunRef run : runs.reversed()) {
         if (waits(run).stream().anyMatch(wait -> wait.obstacles().stream().noneMatch(each -> blocking.computeIfAbsent(each, this::blocks)))) {
           graph.put(run, List.of());
           removed = true;
@@ -164,18 +164,18 @@ final class QueueDiagnosis {
     return obstacle.runs().stream().filter(this::isDeadlocked).count() >= obstacle.needed();
   }
 
-  private boolean isDeadlocked(Ref run) {
+  private boolean isDeadlocked(RunRef run) {
     return !waits(run).isEmpty();
   }
 
-  private List<Wait> waits(Ref run) {
+  private List<Wait> waits(RunRef run) {
     return graph.getOrDefault(run, List.of());
   }
 
   // ------------------------------------------------------------------------------------------- the graph
 
   /** One wait for each branch of a run; none if any branch can make progress regardless of permits. */
-  private List<Wait> readWaits(Ref ref) {
+  private List<Wait> readWaits(RunRef ref) {
     RunInfo run = reader.info(ref.slot(), ref.run());
     RunHead head = reader.headOrNull(ref.slot(), ref.run());
     if (run == null || head == null || head.status().ended() || releasesPermitWhenSuspended(run, head)) {
@@ -189,8 +189,8 @@ final class QueueDiagnosis {
     for (RunActivity activity : activities.apply(run, head)) {
       RunInfo child = isChild(activity) ? reader.info(activity.name()) : null;
       if (child != null) {
-        waits.add(new Wait(List.of(new Obstacle(List.of(new Ref(child.run(), child.slot())), 1, ""))));
-      } else if (!activity.kind().equals("branches") && !(isQueue(activity) && head.asleep())) {
+        waits.add(new Wait(List.of(new Obstacle(List.of(new RunRef(child.run(), child.slot())), 1, ""))));
+      } else if (!activity.kind().equals("branches") && !(isQueue(activity) && head.isAsleep())) {
         // The keys of waiting side effects are only in the replicated state once their run is suspended.
         return List.of();
       }
@@ -201,7 +201,7 @@ final class QueueDiagnosis {
 
   private boolean releasesPermitWhenSuspended(RunInfo run, RunHead head) {
     RunInfo.Queued queued = run.origin().queued();
-    QueueLimits limits = queued == null || head.asleep() ? null : permits.limits(queued.entry().queue());
+    QueueLimits limits = queued == null || head.isAsleep() ? null : permits.limits(queued.entry().queue());
     return limits != null && !limits.longSleep().isZero();
   }
 

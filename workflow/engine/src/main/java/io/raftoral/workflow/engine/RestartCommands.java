@@ -31,7 +31,7 @@ final class RestartCommands {
   /** The maximum size of the copied part of a journal, in bytes. It must fit in one command. */
   static final int MAX_BYTES = 3 << 20;
 
-  private static final int PAGE = 1_000;
+  private static final int PAGE_SIZE = 1_000;
 
   private final Commands commands;
   private final StateReader reader;
@@ -46,7 +46,7 @@ final class RestartCommands {
   }
 
   /** The journal entries and signals that the new run inherits. */
-  private static final class Copy {
+  private static final class JournalCopy {
     private final TreeMap<BranchPath, List<ByteString>> outcomes = new TreeMap<>();
     private final TreeMap<BranchPath, List<Long>> timesMs = new TreeMap<>();
 
@@ -61,11 +61,11 @@ final class RestartCommands {
     private final Reencryption reencryption;
     private long bytes;
 
-    Copy(Reencryption reencryption) {
+    JournalCopy(Reencryption reencryption) {
       this.reencryption = reencryption;
     }
 
-    void passes(BranchPath branch, long position, Outcome outcome) {
+    void trackFork(BranchPath branch, long position, Outcome outcome) {
       if (branch.equals(BranchPath.MAIN) && (outcome instanceof Outcome.Forked || outcome instanceof Outcome.Joined)) {
         forkedAt = outcome instanceof Outcome.Forked ? position : JOINED;
       }
@@ -75,13 +75,13 @@ final class RestartCommands {
       ByteString encoded = ByteString.copyFrom(reencryption.outcome(entry.outcome()).encode());
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
-      count(source, encoded.size());
+      addBytes(source, encoded.size());
     }
 
     void add(RunInfo source, InboxEntry stored) {
       InboxEntry signal = reencryption.signal(stored);
       signals.put(signal.sequence(), signal);
-      count(source, signal.value().length);
+      addBytes(source, signal.value().length);
     }
 
     /** Returns the re-encrypted input if the command has space for it; otherwise the new run keeps the stored one. */
@@ -94,7 +94,7 @@ final class RestartCommands {
       return replacement;
     }
 
-    private void count(RunInfo source, int more) {
+    private void addBytes(RunInfo source, int more) {
       bytes += more;
       if (bytes > MAX_BYTES) {
         throw new LimitExceededException(
@@ -104,42 +104,42 @@ final class RestartCommands {
     }
 
     /** Returns the copied outcomes of each branch. Timestamps are included only if every member supports them. */
-    List<Command.Restart.Part> parts(boolean timed) {
-      List<Command.Restart.Part> parts = new ArrayList<>();
-      outcomes.forEach((branch, list) -> parts.add(new Command.Restart.Part(branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
+    List<Command.Restart.BranchPrefix> parts(boolean timed) {
+      List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
+      outcomes.forEach((branch, list) -> parts.add(new Command.Restart.BranchPrefix(branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
       return parts;
     }
   }
 
-  Command restart(Request.Restart asked) {
+  Command restart(Request.Restart request) {
     try {
-      return command(asked);
+      return command(request);
     } catch (PayloadException codecOutage) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, asked.shown() + " was rejected: " + codecOutage.getMessage());
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, request.shown() + " was rejected: " + codecOutage.getMessage());
     }
   }
 
-  private Command command(Request.Restart asked) {
-    String id = asked.workflowId();
-    long position = asked.position();
+  private Command command(Request.Restart request) {
+    String id = request.workflowId();
+    long position = request.position();
     RunInfo source = reader.info(id);
     if (source == null) {
-      throw Commands.noRun(id);
+      throw Commands.unknownWorkflow(id);
     }
-    int code = commands.startable(source.type(), asked.version() == 0 ? source.version() : asked.version()).version();
-    boolean known = reader.request(source, asked.requestId()).known();
-    if (!known) {
-      checkRun(source, asked);
+    int version = commands.requireStartableType(source.type(), request.version() == 0 ? source.version() : request.version()).version();
+    boolean isDuplicate = reader.request(source, request.requestId()).known();
+    if (!isDuplicate) {
+      checkRun(source, request);
       checkPosition(source, position);
       checkQueue(source);
     }
     // Read the count before the signals, so that any signal that is missing from the command changes it.
     RunHead head = reader.head(source);
-    long sent = head.status().ended() ? Command.Restart.OVER : head.asks().signals();
-    Copy copy = copy(source, position, asked.dropsSignals());
-    if (!known && copy.forkedAt != Copy.JOINED) {
+    long signalCount = head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
+    JournalCopy copy = copyJournal(source, position, request.dropsSignals());
+    if (!isDuplicate && copy.forkedAt != JournalCopy.JOINED) {
       // The join would select its deciding branch again, among branches whose outcomes depend on the old decision.
-      throw Commands.bad(
+      throw Commands.badRequest(
           "at position " + position + " of workflow \"" + id + "\" there are unjoined branches that position " + copy.forkedAt
               + " has forked: restart from position " + (copy.forkedAt - 1) + ", or from where they are joined");
     }
@@ -150,25 +150,25 @@ final class RestartCommands {
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
     byte[] startInput = replacesInputs && source.origin().startInput() != null ? copy.replacementOfInput(source.startInput()) : Reencrypted.UNCHANGED;
     return new Command.Restart(
-        clock.nowMs(), id, source.run(), code, copy.parts(commands.format() >= Format.THIRD), List.copyOf(copy.signals.values()), sent, asked.requestId(),
-        commands.by(asked.by()), input, startInput);
+        clock.nowMs(), id, source.run(), version, copy.parts(commands.format() >= Format.THIRD), List.copyOf(copy.signals.values()), signalCount, request.requestId(),
+        commands.storedRequester(request.by()), input, startInput);
   }
 
   /**
    * Checks that the request targets the source run. The command names its source, so it has no effect if another run
    * replaces the source before the command is applied.
    */
-  private void checkRun(RunInfo source, Request.Restart asked) {
-    if (asked.run() == Request.Command.ANY_RUN || asked.run() == source.run()) {
+  private void checkRun(RunInfo source, Request.Restart request) {
+    if (request.run() == Request.Command.ANY_RUN || request.run() == source.run()) {
       return;
     }
-    if (!reader.continues(source, asked.run())) {
-      throw Commands.replaced(source.workflowId());
+    if (!reader.isContinuationOf(source, request.run())) {
+      throw Commands.runReplaced(source.workflowId());
     }
-    if (asked.position() > 0) {
-      throw Commands.bad(
-          "workflow \"" + source.workflowId() + "\" has continued as run " + source.run() + ", and position " + asked.position()
-              + " is one of run " + asked.run() + ": look at its history again");
+    if (request.position() > 0) {
+      throw Commands.badRequest(
+          "workflow \"" + source.workflowId() + "\" has continued as run " + source.run() + ", and position " + request.position()
+              + " is one of run " + request.run() + ": look at its history again");
     }
   }
 
@@ -176,7 +176,7 @@ final class RestartCommands {
   private void checkQueue(RunInfo source) {
     RunInfo.Queued queued = source.origin().queued();
     if (queued != null && reader.status(source).ended() && !reader.hasQueue(queued.entry().queue())) {
-      throw Commands.bad(
+      throw Commands.badRequest(
           "workflow \"" + source.workflowId() + "\" was not restarted: there is no queue \"" + queued.entry().queue()
               + "\" any more; create it with raftoral queue put, or start a new run");
     }
@@ -186,25 +186,25 @@ final class RestartCommands {
     RunHead head = reader.head(source);
     long last = head.main().next() - (head.status().ended() ? 2 : 1);
     if (position < 0 || position > last) {
-      throw Commands.bad(
+      throw Commands.badRequest(
           "workflow \"" + source.workflowId() + "\" can be restarted from position 0 to " + last + " of its main branch, not "
               + position + ": raftoral workflow history shows what was done at each");
     }
   }
 
-  private Copy copy(RunInfo source, long position, boolean dropsSignals) {
-    Copy copy = new Copy(new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
+  private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
+    JournalCopy copy = new JournalCopy(new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
     // These updates are kept even if signals are dropped, because their callers are still waiting.
     Map<String, InboxEntry> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());
-    byte[] place = {};
+    byte[] cursor = {};
     do {
-      StateReader.JournalPage page = reader.journalPage(source, place, PAGE);
-      for (StateReader.JournalPage.Filled filled : page.entries()) {
+      StateReader.JournalPage page = reader.journalPage(source, cursor, PAGE_SIZE);
+      for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
         BranchPath branch = filled.branch();
         long at = branch.path().isEmpty() ? filled.entry().position() : branch.path().getFirst().position();
         if (at <= position) {
-          copy.passes(branch, at, filled.entry().outcome());
+          copy.trackFork(branch, at, filled.entry().outcome());
           copy.add(source, branch, filled.entry());
         } else if (filled.entry().outcome() instanceof Outcome.Received received) {
           if (!dropsSignals) {
@@ -216,8 +216,8 @@ final class RestartCommands {
           unanswered.remove(answered.requestId());
         }
       }
-      place = page.next();
-    } while (place.length > 0);
+      cursor = page.next();
+    } while (cursor.length > 0);
     unanswered.values().forEach(update -> copy.add(source, update));
     return copy;
   }

@@ -15,7 +15,7 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.index.EncryptedFields;
 import io.raftoral.workflow.engine.index.RunIndex;
-import io.raftoral.workflow.engine.index.Searchable;
+import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -47,13 +47,13 @@ final class RunFinder {
 
   private final StateReader reader;
   private final RunIndex index;
-  private final Searchable searchable;
+  private final SearchableFields searchable;
   private final GroupClock clock;
 
   /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
-  RunFinder(StateReader reader, RunIndex index, Searchable searchable, GroupClock clock, Supplier<@Nullable Runs> runs) {
+  RunFinder(StateReader reader, RunIndex index, SearchableFields searchable, GroupClock clock, Supplier<@Nullable Runs> runs) {
     this.reader = reader;
     this.index = index;
     this.searchable = searchable;
@@ -70,11 +70,11 @@ final class RunFinder {
     // All runs of a workflow ID are in the same slot.
     Cursor from =
         id != null && filter.pageToken().isEmpty() ? new Cursor(KeyLayout.slot(id), 0) : Cursor.parse(filter.pageToken());
-    List<Wanted> wanted = filter.variables().stream().map(Wanted::of).toList();
+    List<VariableMatcher> matchers = filter.variables().stream().map(VariableMatcher::of).toList();
     List<RunSummary> found = new ArrayList<>();
-    ChangeQuestion change = new ChangeQuestion(filter, runs.get());
+    ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
-    QueueDiagnosis diagnosis = diagnosis();
+    QueueDiagnosis diagnosis = newDiagnosis();
     int[] examined = {0};
     String[] next = {""};
     StateReader.RunVisitor visitor =
@@ -87,7 +87,7 @@ final class RunFinder {
             return false;
           }
           examined[0]++;
-          if (passes(filter, wanted, info, head) && change.passes(info)) {
+          if (matchesFilter(filter, matchers, info, head) && change.evaluate(info)) {
             RunSummary run = summary(info, head, activities(info, head, diagnosis));
             if (filter.stuckFor() == null || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
               found.add(run);
@@ -96,27 +96,27 @@ final class RunFinder {
           return true;
         };
     if (id == null && (filter.status() == RunStatus.RUNNING || SearchConditions.onlyOpen(filter))) {
-      reader.openRuns(from.slot(), from.run(), visitor);
+      reader.scanOpenRuns(from.slot(), from.run(), visitor);
     } else {
-      reader.runs(from.slot(), from.run(), visitor);
+      reader.scanRuns(from.slot(), from.run(), visitor);
     }
-    change.conclude();
+    change.finishPage();
     return new RunPage(found, next[0]);
   }
 
   /** Returns a page of runs from the search index, each with its current state. */
   RunMatches search(RunSearch search) {
     RunFilter filter = search.filter();
-    List<Wanted> wanted = filter.variables().stream().map(Wanted::of).toList();
-    ChangeQuestion change = new ChangeQuestion(filter, runs.get());
+    List<VariableMatcher> matchers = filter.variables().stream().map(VariableMatcher::of).toList();
+    ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
     if (dueBefore != null) {
-      List<RunMatches.Match> due = due(dueBefore, filter, wanted, change);
-      change.conclude();
+      List<RunMatches.Match> due = findDueBefore(dueBefore, filter, matchers, change);
+      change.finishPage();
       return new RunMatches(due, "", RunMatches.UNKNOWN, due.size(), index.state());
     }
-    QueueDiagnosis diagnosis = diagnosis();
+    QueueDiagnosis diagnosis = newDiagnosis();
     RunMatches found = index.search(
         search,
         (slot, number) -> {
@@ -125,15 +125,15 @@ final class RunFinder {
           }
           RunInfo info = reader.info(slot, number);
           RunHead head = info == null ? null : reader.headOrNull(slot, number);
-          if (info == null || head == null || !passes(filter, wanted, info, head) || !change.passes(info)) {
+          if (info == null || head == null || !matchesFilter(filter, matchers, info, head) || !change.evaluate(info)) {
             return null;
           }
-          return new RunMatches.Match(summary(info, head, activities(info, head, diagnosis)), parent(info), failure(info, head), searchable.of(info));
+          return new RunMatches.Match(summary(info, head, activities(info, head, diagnosis)), parentWorkflowId(info), failureSummary(info, head), searchable.values(info));
         },
-        !wanted.stream().allMatch(want -> searchable.has(want.variable())) || filter.stuckFor() != null || filter.diverged() || filter.workflowId() != null
+        !matchers.stream().allMatch(matcher -> searchable.isSearchable(matcher.variable())) || filter.stuckFor() != null || filter.diverged() || filter.workflowId() != null
             || SearchConditions.asksForChange(filter),
         change::isFull);
-    change.conclude();
+    change.finishPage();
     if (SearchConditions.asksForChange(filter) && !found.index().complete()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "the search index is still being built and may miss matching runs; try again, or list the runs");
@@ -145,33 +145,33 @@ final class RunFinder {
    * Returns the open runs that wait for a deadline, earliest first. The state indexes sleeping runs by deadline within
    * each slot.
    */
-  private List<RunMatches.Match> due(Instant before, RunFilter filter, List<Wanted> wanted, ChangeQuestion change) {
+  private List<RunMatches.Match> findDueBefore(Instant before, RunFilter filter, List<VariableMatcher> matchers, ChangeIdFilter change) {
     List<RunInfo> waiting = new ArrayList<>();
-    for (DueIndex.Sleeping sleeping : reader.dueIndex().asleep(before.toEpochMilli(), MAX_EXAMINED)) {
+    for (DueIndex.SleepingRun sleeping : reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED)) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
         waiting.add(info.withoutLargeInput());
       }
     }
-    reader.awake().keySet().stream().limit(MAX_EXAMINED).forEach(waiting::add);
+    reader.awakeRuns().keySet().stream().limit(MAX_EXAMINED).forEach(waiting::add);
     List<RunMatches.Match> due = new ArrayList<>();
     for (RunInfo info : waiting) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
-      if (head == null || head.status().ended() || !passes(filter, wanted, info, head) || !change.passes(info)) {
+      if (head == null || head.status().ended() || !matchesFilter(filter, matchers, info, head) || !change.evaluate(info)) {
         continue;
       }
-      undiagnosed(info, head).stream()
+      rawActivities(info, head).stream()
           .filter(activity -> activity.until() != null && !activity.kind().equals("effect") && activity.until().isBefore(before))
           .min(Comparator.comparing(activity -> Objects.requireNonNull(activity.until())))
           .ifPresent(
               activity ->
-                  due.add(new RunMatches.Match(summary(info, head, List.of(activity)), parent(info), "", searchable.of(info))));
+                  due.add(new RunMatches.Match(summary(info, head, List.of(activity)), parentWorkflowId(info), "", searchable.values(info))));
     }
     due.sort(Comparator.comparing(match -> Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
     return due.subList(0, Math.min(filter.pageSize(), due.size()));
   }
 
-  private boolean passes(RunFilter filter, List<Wanted> wanted, RunInfo info, RunHead head) {
+  private boolean matchesFilter(RunFilter filter, List<VariableMatcher> matchers, RunInfo info, RunHead head) {
     return (!filter.newest() || reader.isNewest(info))
         && (filter.workflowId() == null || filter.workflowId().equals(info.workflowId()))
         && (filter.type() == null || filter.type().equals(info.type()))
@@ -179,20 +179,20 @@ final class RunFinder {
         && (!SearchConditions.onlyOpen(filter) || !head.status().ended())
         && (filter.startedFrom() == null || info.startedMs() >= filter.startedFrom().toEpochMilli())
         && (filter.startedBefore() == null || info.startedMs() < filter.startedBefore().toEpochMilli())
-        && (wanted.isEmpty() || hold(wanted, info))
+        && (matchers.isEmpty() || matchesVariables(matchers, info))
         && (!filter.diverged() || !reader.divergences(info).isEmpty());
   }
 
   /** Whether a run meets all conditions. Throws if only an encrypted value could decide that. */
-  private boolean hold(List<Wanted> wanted, RunInfo info) {
+  private boolean matchesVariables(List<VariableMatcher> matchers, RunInfo info) {
     String encryptedName = null;
-    for (Wanted want : wanted) {
-      String name = want.variable();
-      boolean indexed = searchable.has(name);
+    for (VariableMatcher matcher : matchers) {
+      String name = matcher.variable();
+      boolean indexed = searchable.isSearchable(name);
       byte[] json = indexed ? searchableValue(info, name) : reader.variable(info, name);
       if (json == null ? indexed && searchable.isEncrypted(info, name) : Envelopes.isSealed(json)) {
         encryptedName = name;
-      } else if (json == null || !want.match().matches(json)) {
+      } else if (json == null || !matcher.match().matches(json)) {
         return false;
       }
     }
@@ -203,7 +203,7 @@ final class RunFinder {
   }
 
   private byte @Nullable [] searchableValue(RunInfo info, String name) {
-    String value = searchable.of(info, name);
+    String value = searchable.value(info, name);
     return value == null ? null : value.getBytes(StandardCharsets.UTF_8);
   }
 
@@ -217,7 +217,7 @@ final class RunFinder {
     // A replica can be blocked on this node while the run is sleeping on all others.
     RunHead head = state == null || state == RunReplica.State.BLOCKED ? reader.headOrNull(slot, run) : null;
     List<RunActivity> activities =
-        open != null && state != null && (head == null || !head.asleep())
+        open != null && state != null && (head == null || !head.isAsleep())
             ? open.activities(run, RunDescription.MAX_ACTIVITIES)
             : head == null ? List.of() : head.activities();
     if (QueueDiagnosis.applies(head, activities)) {
@@ -239,27 +239,27 @@ final class RunFinder {
         head.status().ended() ? Instant.ofEpochMilli(head.endedMs()) : null,
         head.checkpoints(),
         RunActivity.foremost(activities).orElse(null),
-        head.status().ended() ? reader.successor(info) : RunInfo.Origin.NOBODY);
+        head.status().ended() ? reader.successor(info) : RunInfo.Origin.NO_RUN);
   }
 
   /** Returns the activity of each branch; empty if the run has finished or this node does not execute its code. */
   List<RunActivity> activities(RunInfo info, RunHead head) {
-    return activities(info, head, diagnosis());
+    return activities(info, head, newDiagnosis());
   }
 
   private List<RunActivity> activities(RunInfo info, RunHead head, QueueDiagnosis diagnosis) {
-    return diagnosis.annotate(info, head, undiagnosed(info, head));
+    return diagnosis.annotate(info, head, rawActivities(info, head));
   }
 
-  private QueueDiagnosis diagnosis() {
-    return new QueueDiagnosis(reader, this::undiagnosed);
+  private QueueDiagnosis newDiagnosis() {
+    return new QueueDiagnosis(reader, this::rawActivities);
   }
 
-  private List<RunActivity> undiagnosed(RunInfo info, RunHead head) {
+  private List<RunActivity> rawActivities(RunInfo info, RunHead head) {
     if (head.status().ended()) {
       return List.of();
     }
-    if (!head.asleep()) {
+    if (!head.isAsleep()) {
       Runs open = runs.get();
       return open == null ? List.of() : open.activities(info.run(), RunDescription.MAX_ACTIVITIES);
     }
@@ -275,7 +275,7 @@ final class RunFinder {
   }
 
   /** Returns a short description of why a run ended without a result; empty if it is open or did not fail. */
-  private String failure(RunInfo info, RunHead head) {
+  private String failureSummary(RunInfo info, RunHead head) {
     boolean failed = head.status().ended() && head.status() != RunStatus.COMPLETED && head.status() != RunStatus.CONTINUED_AS_NEW;
     if (!failed || !(reader.result(info, head) instanceof Result.Failure failure)) {
       return "";
@@ -286,17 +286,17 @@ final class RunFinder {
   }
 
   /** Returns the workflow ID of the parent run; empty if there is none. */
-  String parent(RunInfo info) {
+  String parentWorkflowId(RunInfo info) {
     RunInfo parent =
-        info.origin().parent() == RunInfo.Origin.NOBODY ? null : reader.info(info.origin().parentSlot(), info.origin().parent());
+        info.origin().parent() == RunInfo.Origin.NO_RUN ? null : reader.info(info.origin().parentSlot(), info.origin().parent());
     return parent == null ? "" : parent.workflowId();
   }
 
   /** A parsed condition on a variable's value. */
-  private record Wanted(String variable, JsonMatch match) {
-    static Wanted of(VariableCondition condition) {
+  private record VariableMatcher(String variable, JsonMatch match) {
+    static VariableMatcher of(VariableCondition condition) {
       try {
-        return new Wanted(condition.variable(), JsonMatch.of(condition.comparison(), condition.json()));
+        return new VariableMatcher(condition.variable(), JsonMatch.of(condition.comparison(), condition.json()));
       } catch (IllegalArgumentException malformed) {
         throw new RefusedException(
             RefusedException.Code.BAD_REQUEST,

@@ -45,17 +45,17 @@ public final class StrictJson {
    */
   public void check(Request request) {
     switch (request) {
-      case Request.Start start -> input(start.type(), start.version(), start.inputJson());
+      case Request.Start start -> checkInput(start.type(), start.version(), start.inputJson());
       case Request.StartAgain again -> {
         Request.Start start = again.start();
-        input(start.type(), start.version(), start.inputJson());
-        signal(start.workflowId(), start.type(), start.version(), again.signal(), again.signalJson());
+        checkInput(start.type(), start.version(), start.inputJson());
+        checkStartSignal(start.workflowId(), start.type(), start.version(), again.signal(), again.signalJson());
       }
-      case Request.Signal signal -> signal(signal.workflowId(), signal.name(), signal.json(), signal.update());
-      case Request.Query query -> argument(query.workflowId(), query.name(), query.argumentJson());
+      case Request.Signal signal -> checkSignal(signal.workflowId(), signal.name(), signal.json(), signal.update());
+      case Request.Query query -> checkQueryArgument(query.workflowId(), query.name(), query.argumentJson());
       case Request.CreateSchedule create -> {
         Schedule schedule = create.schedule();
-        input(schedule.type(), 0, schedule.input());
+        checkInput(schedule.type(), 0, schedule.input());
       }
       default -> {}
     }
@@ -66,7 +66,7 @@ public final class StrictJson {
    *
    * @param version 0 for the newest
    */
-  private void input(String type, int version, byte[] json) {
+  private void checkInput(String type, int version, byte[] json) {
     WorkflowType<?, ?> found = types.find(type, version);
     if (found != null) {
       check("the input for workflow type " + type, found.inputType(), json);
@@ -74,7 +74,7 @@ public final class StrictJson {
   }
 
   /** Checks the value of a signal or update. */
-  private void signal(String id, String signal, byte[] json, boolean update) {
+  private void checkSignal(String id, String signal, byte[] json, boolean update) {
     RunInfo info = reader.info(id);
     Type type = info == null ? null : update ? updateType(info, signal) : signalType(info, signal);
     if (type != null) {
@@ -84,31 +84,31 @@ public final class StrictJson {
 
   private @Nullable Type signalType(RunInfo info, String signal) {
     Runs open = runs.get();
-    Type type = open == null ? null : open.signalType(info, signal, reader.head(info).asks().pending() == 0);
-    return type == null ? types.seen(info.type(), info.version(), signal, false) : type;
+    Type type = open == null ? null : open.signalType(info, signal, reader.head(info).requests().pending() == 0);
+    return type == null ? types.seenMessageType(info.type(), info.version(), signal, false) : type;
   }
 
   private @Nullable Type updateType(RunInfo info, String update) {
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     return type != null && type.code() instanceof SignalTypes known
         ? known.updates().get(update)
-        : types.seen(info.type(), info.version(), update, true);
+        : types.seenMessageType(info.type(), info.version(), update, true);
   }
 
   /** Checks the value of a signal that comes with a start. */
-  private void signal(String id, String type, int version, String signal, byte[] json) {
+  private void checkStartSignal(String id, String type, int version, String signal, byte[] json) {
     WorkflowType<?, ?> found = types.find(type, version);
-    Type declared = found == null ? null : Runs.declaredSignal(found, signal);
-    Type read = declared != null || found == null ? declared : types.seen(type, found.version(), signal, false);
+    Type declared = found == null ? null : Runs.declaredSignalType(found, signal);
+    Type read = declared != null || found == null ? declared : types.seenMessageType(type, found.version(), signal, false);
     if (read != null) {
       check("the value of signal " + signal, read, json);
     } else {
-      signal(id, signal, json, false);
+      checkSignal(id, signal, json, false);
     }
   }
 
   /** Checks the argument of a query. */
-  private void argument(String id, String query, byte[] json) {
+  private void checkQueryArgument(String id, String query, byte[] json) {
     RunInfo info = reader.info(id);
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
     WorkflowQuery<?, ?> found = type == null ? null : type.queries().get(query);

@@ -28,30 +28,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Waits {
   private final StateReader reader;
-  private final Awake awake;
-  private final Waiters<End, RunEnd> ends = new Waiters<>();
-  private final Waiters<Update, Result> updates = new Waiters<>();
+  private final AwakeRuns awake;
+  private final Waiters<EndKey, RunEnd> ends = new Waiters<>();
+  private final Waiters<UpdateKey, Result> updates = new Waiters<>();
   private final Waiters<Long, @Nullable Void> indexes = new Waiters<>();
 
   // Written only by the apply thread.
   private volatile long appliedIndex;
 
   /** The error for all further waits; null while the node is running. */
-  private volatile @Nullable RaftoralException stopped;
+  private volatile @Nullable RaftoralException stopCause;
 
   /** Identifies a wait for the end of a run, or of a later run with the same workflow ID. */
-  private record End(String workflowId, long run) implements Comparable<End> {
+  private record EndKey(String workflowId, long run) implements Comparable<EndKey> {
     @Override
-    public int compareTo(End other) {
+    public int compareTo(EndKey other) {
       int byId = workflowId.compareTo(other.workflowId);
       return byId != 0 ? byId : Long.compare(run, other.run);
     }
   }
 
   /** Identifies a wait for the result of an update. */
-  private record Update(String workflowId, String requestId) implements Comparable<Update> {
+  private record UpdateKey(String workflowId, String requestId) implements Comparable<UpdateKey> {
     @Override
-    public int compareTo(Update other) {
+    public int compareTo(UpdateKey other) {
       int byId = workflowId.compareTo(other.workflowId);
       return byId != 0 ? byId : requestId.compareTo(other.requestId);
     }
@@ -61,11 +61,11 @@ public final class Waits {
    * An in-memory check that a run is open. It may miss open runs, and turns false before the run's waiters are
    * completed.
    */
-  interface Awake {
-    boolean has(String workflowId, long run);
+  interface AwakeRuns {
+    boolean contains(String workflowId, long run);
   }
 
-  Waits(StateReader reader, Awake awake) {
+  Waits(StateReader reader, AwakeRuns awake) {
     this.reader = reader;
     this.awake = awake;
   }
@@ -73,8 +73,8 @@ public final class Waits {
   /** Serves a client's wait request. The future completes when the awaited event is applied on this node. */
   public CompletableFuture<Answer> await(Request.Wait wait) {
     return switch (wait) {
-      case Request.AwaitEnd end -> answered(end(end.workflowId(), end.run()), RunEnd::answer);
-      case Request.AwaitUpdate update -> answered(update(update.workflowId(), update.requestId()), Answer::of);
+      case Request.AwaitEnd end -> answered(awaitEnd(end.workflowId(), end.run()), RunEnd::answer);
+      case Request.AwaitUpdate update -> answered(awaitUpdate(update.workflowId(), update.requestId()), Answer::of);
     };
   }
 
@@ -85,107 +85,107 @@ public final class Waits {
   }
 
   /** Completes when the end of the workflow's latest run is applied, or immediately if it already is. */
-  public CompletableFuture<RunEnd> end(String id) {
-    return end(id, Request.AwaitEnd.ANY);
+  public CompletableFuture<RunEnd> awaitEnd(String id) {
+    return awaitEnd(id, Request.AwaitEnd.ANY);
   }
 
   /** Completes when the end of {@code run}, or of a later run with this workflow ID, is applied. */
-  public CompletableFuture<RunEnd> end(String id, long run) {
+  public CompletableFuture<RunEnd> awaitEnd(String id, long run) {
     // Register before reading the state, here and below, so that an event applied in between is not missed.
-    CompletableFuture<RunEnd> future = ends.add(new End(id, run));
-    if (run == Request.AwaitEnd.ANY || !(awake.has(id, run) || reader.isOpen(id, run))) {
-      lookForEnd(id);
+    CompletableFuture<RunEnd> future = ends.add(new EndKey(id, run));
+    if (run == Request.AwaitEnd.ANY || !(awake.contains(id, run) || reader.isOpen(id, run))) {
+      completeIfEnded(id);
     }
-    return alive(ends, future);
+    return failIfStopped(ends, future);
   }
 
   /** Completes with the result of an update. Fails with {@code RUN_ENDED} if the run ends without producing one. */
-  public CompletableFuture<Result> update(String id, String requestId) {
-    Update update = new Update(id, requestId);
+  public CompletableFuture<Result> awaitUpdate(String id, String requestId) {
+    UpdateKey update = new UpdateKey(id, requestId);
     CompletableFuture<Result> future = updates.add(update);
-    look(update);
-    return alive(updates, future);
+    completeIfAnswered(update);
+    return failIfStopped(updates, future);
   }
 
   /** Completes once this node has applied {@code index}. */
-  public CompletableFuture<@Nullable Void> index(long index) {
+  public CompletableFuture<@Nullable Void> awaitIndex(long index) {
     CompletableFuture<@Nullable Void> future = indexes.add(index);
     indexes.complete(0L, appliedIndex + 1, null);
-    return alive(indexes, future);
+    return failIfStopped(indexes, future);
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> alive(Waiters<?, T> waiters, CompletableFuture<T> future) {
-    RaftoralException why = stopped;
+  private <T extends @Nullable Object> CompletableFuture<T> failIfStopped(Waiters<?, T> waiters, CompletableFuture<T> future) {
+    RaftoralException why = stopCause;
     if (why != null) {
       waiters.fail(why);
     }
     return future;
   }
 
-  private void lookForEnd(String id) {
+  private void completeIfEnded(String id) {
     RunInfo info = reader.info(id);
     RunStatus status = info == null ? RunStatus.RUNNING : reader.status(info);
     if (info != null && status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
-      ended(new RunEnd(id, info.run(), status, reader.result(info, reader.head(info))));
+      onRunEnded(new RunEnd(id, info.run(), status, reader.result(info, reader.head(info))));
     }
   }
 
-  private void look(Update update) {
+  private void completeIfAnswered(UpdateKey update) {
     RunInfo info = reader.info(update.workflowId());
     if (info == null) {
       return;
     }
     // Read the status first: if the run has ended, no result can appear afterwards.
     RunStatus status = reader.status(info);
-    Result answer = reader.request(info, update.requestId()).answer();
+    Result answer = reader.request(info, update.requestId()).result();
     if (answer != null) {
       answered(update, answer);
     } else if (status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
-      over(update.workflowId());
+      failPendingUpdates(update.workflowId());
     }
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
 
-  void answered(Applied.Answered answered) {
-    answered(new Update(answered.info().workflowId(), answered.requestId()), answered.answer());
+  void onUpdateAnswered(Applied.UpdateAnswered answered) {
+    answered(new UpdateKey(answered.info().workflowId(), answered.requestId()), answered.answer());
   }
 
-  private void answered(Update update, Result answer) {
-    updates.complete(update, new Update(update.workflowId(), update.requestId() + '\0'), answer);
+  private void answered(UpdateKey update, Result answer) {
+    updates.complete(update, new UpdateKey(update.workflowId(), update.requestId() + '\0'), answer);
   }
 
-  void ended(Applied.Ended ended) {
+  void onRunEnded(Applied.Ended ended) {
     if (ended.status() != RunStatus.CONTINUED_AS_NEW) {
-      over(ended.info().workflowId());
-      ended(new RunEnd(ended.info().workflowId(), ended.info().run(), ended.status(), ended.result()));
+      failPendingUpdates(ended.info().workflowId());
+      onRunEnded(new RunEnd(ended.info().workflowId(), ended.info().run(), ended.status(), ended.result()));
     }
   }
 
   /** Completes the waiters for this run and for earlier runs with the same workflow ID. */
-  void ended(RunEnd end) {
-    ends.complete(new End(end.workflowId(), 0), new End(end.workflowId(), end.run() + 1), end);
+  void onRunEnded(RunEnd end) {
+    ends.complete(new EndKey(end.workflowId(), 0), new EndKey(end.workflowId(), end.run() + 1), end);
   }
 
   /** Fails the pending updates of a run that ended without continuing as new. */
-  private void over(String id) {
-    updates.fail(new Update(id, ""), new Update(id + '\0', ""), () -> Commands.ended(id));
+  private void failPendingUpdates(String id) {
+    updates.fail(new UpdateKey(id, ""), new UpdateKey(id + '\0', ""), () -> Commands.runEnded(id));
   }
 
-  void appliedUpTo(long index) {
+  void onAppliedUpTo(long index) {
     appliedIndex = index;
     indexes.complete(0L, index + 1, null);
   }
 
   /** Rechecks all waiters after a snapshot was installed, because it may contain the awaited events. */
-  void restored() {
-    updates.awaited().forEach(this::look);
-    ends.awaited().forEach(end -> lookForEnd(end.workflowId()));
+  void onSnapshotRestored() {
+    updates.keys().forEach(this::completeIfAnswered);
+    ends.keys().forEach(end -> completeIfEnded(end.workflowId()));
   }
 
   /** Fails all current and future waiters, because the node is stopping. */
   void stop(RaftoralException why) {
-    stopped = why;
+    stopCause = why;
     ends.fail(why);
     updates.fail(why);
     indexes.fail(why);
@@ -220,7 +220,7 @@ public final class Waits {
       public boolean cancel(boolean mayInterruptIfRunning) {
         boolean cancelled = super.cancel(mayInterruptIfRunning);
         if (cancelled) {
-          forget(this);
+          deregister(this);
         }
         return cancelled;
       }
@@ -241,7 +241,7 @@ public final class Waits {
       return waiter;
     }
 
-    private synchronized void forget(Waiter waiter) {
+    private synchronized void deregister(Waiter waiter) {
       List<Waiter> same = byKey.get(waiter.key);
       if (same != null && same.removeIf(other -> other == waiter)) {
         waiting--;
@@ -252,43 +252,43 @@ public final class Waits {
     }
 
     /** Returns the keys that have waiters. */
-    synchronized List<K> awaited() {
+    synchronized List<K> keys() {
       return List.copyOf(byKey.keySet());
     }
 
     /** Completes the waiters with keys from {@code from} (inclusive) to {@code to} (exclusive). */
     void complete(K from, K to, T answer) {
-      take(from, to).forEach(waiter -> waiter.complete(answer));
+      removeRange(from, to).forEach(waiter -> waiter.complete(answer));
     }
 
     /** Fails the waiters with keys from {@code from} (inclusive) to {@code to} (exclusive). */
     void fail(K from, K to, Supplier<RaftoralException> why) {
-      take(from, to).forEach(waiter -> waiter.completeExceptionally(why.get()));
+      removeRange(from, to).forEach(waiter -> waiter.completeExceptionally(why.get()));
     }
 
     /** Fails all waiters. */
     void fail(RaftoralException why) {
       List<Waiter> all;
       synchronized (this) {
-        all = flat(byKey.values());
+        all = flatten(byKey.values());
         byKey.clear();
         waiting = 0;
       }
       all.forEach(waiter -> waiter.completeExceptionally(why));
     }
 
-    private synchronized List<Waiter> take(K from, K to) {
+    private synchronized List<Waiter> removeRange(K from, K to) {
       if (byKey.isEmpty()) {
         return List.of();
       }
       var range = byKey.subMap(from, to);
-      List<Waiter> taken = flat(range.values());
+      List<Waiter> taken = flatten(range.values());
       range.clear();
       waiting -= taken.size();
       return taken;
     }
 
-    private List<Waiter> flat(Collection<List<Waiter>> lists) {
+    private List<Waiter> flatten(Collection<List<Waiter>> lists) {
       List<Waiter> all = new ArrayList<>();
       lists.forEach(all::addAll);
       return all;

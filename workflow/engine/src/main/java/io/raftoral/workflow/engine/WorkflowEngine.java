@@ -24,11 +24,11 @@ import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.index.RunIndex;
-import io.raftoral.workflow.engine.index.Searchable;
+import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.Runs;
-import io.raftoral.workflow.engine.owners.Courier;
+import io.raftoral.workflow.engine.owners.PeerChannel;
 import io.raftoral.workflow.engine.owners.Ownership;
-import io.raftoral.workflow.engine.owners.PermitTimes;
+import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.replica.RunMemory;
@@ -67,7 +67,7 @@ public final class WorkflowEngine implements StateMachine {
   private final NodeListener listener;
   private final KeyLayout keys;
   private final Applier applier;
-  private final OpenBatch open;
+  private final OpenBatch openBatch;
   private final StateReader reader;
   private final Durability durability;
   private final GroupClock clock;
@@ -76,13 +76,13 @@ public final class WorkflowEngine implements StateMachine {
   private final Waits waits;
   private final EngineViews views;
   private final RunIndex index;
-  private final LatencyRecorder.All latencies = new LatencyRecorder.All();
+  private final LatencyRecorder.Composite latencies = new LatencyRecorder.Composite();
 
   private final Leadership leadership;
   private final HealthChecks healthChecks = new HealthChecks();
 
   /** Null until the driver has opened the group. */
-  private volatile @Nullable Moving moving;
+  private volatile @Nullable BoundComponents components;
 
   private volatile boolean stopped;
 
@@ -97,14 +97,14 @@ public final class WorkflowEngine implements StateMachine {
   private volatile ConfState configuration = ConfState.EMPTY;
 
   /** Runs on the apply thread when the roster has changed. */
-  private volatile Runnable onRoster = () -> {};
+  private volatile Runnable onRosterChanged = () -> {};
 
   /** The components that exist only once the engine is bound to its group. */
-  private record Moving(
-      Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatRaise formatRaise) {}
+  private record BoundComponents(
+      Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatUpgrader formatUpgrader) {}
 
   /** The channel for requests to other nodes. */
-  private volatile Courier courier = Courier.NONE;
+  private volatile PeerChannel peerChannel = PeerChannel.NONE;
 
   private volatile CrashGuard crashGuard;
 
@@ -127,14 +127,14 @@ public final class WorkflowEngine implements StateMachine {
     crashGuard = new CrashGuard(config, runtime, null, false);
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
-    open = new OpenBatch(applier, store, failure -> moving().group.fail("the state could not be written", failure));
-    this.store = open.store();
+    openBatch = new OpenBatch(applier, store, failure -> components().group.fail("the state could not be written", failure));
+    this.store = openBatch.store();
     reader = applier.reader(this.store);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels());
-    capabilities.replaced(reader.nodes());
-    Searchable searchable = new Searchable(reader, this.types::searchable, this.types.searchable(), config.envelopes());
+    capabilities.replaceAnnouncements(reader.nodes());
+    SearchableFields searchable = new SearchableFields(reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
     waits = new Waits(reader, this::isAwake);
     index = new RunIndex(config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs());
@@ -143,8 +143,8 @@ public final class WorkflowEngine implements StateMachine {
     // Everything in a store that was just opened is durable.
     durability = new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
     leadership = new Leadership(runtime, applier.applied().term());
-    groupChanged();
-    published();
+    onGroupChanged();
+    publishAppliedState();
   }
 
   /**
@@ -155,43 +155,43 @@ public final class WorkflowEngine implements StateMachine {
     Ownership ownership =
         new Ownership(
             runtime,
-            new PermitTimes(sharing.electionMs()),
+            new LeaseTimes(sharing.electionMs()),
             group,
-            (node, request) -> courier.ask(node, request),
+            (node, request) -> peerChannel.send(node, request),
             sharing.self(),
             sharing.everyNode(),
             applier.owners(),
             applier.applied(),
             clock::nowMs,
             capabilities,
-            this::give);
+            this::handOffSlots);
     Proposer proposer = new Proposer(group, ownership, runtime, latencies);
     Runs runs =
         new Runs(
-            config, capabilities, runtime, group, proposer, ownership, applier.reader(open.store(Runs::readFailed)), listener, clock, latencies,
+            config, capabilities, runtime, group, proposer, ownership, applier.reader(openBatch.store(Runs::readFailed)), listener, clock, latencies,
             applier.meta().clusterId(), crashGuard);
-    moving =
-        new Moving(
+    components =
+        new BoundComponents(
             group,
             ownership,
             proposer,
             runs,
-            new Scheduler(runtime, proposer, reader, capabilities, clock, requests::admits),
+            new Scheduler(runtime, proposer, reader, capabilities, clock, requests::acceptsStarts),
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
-            new DueAlarm<>(runtime, proposer, clock, Command.LosePlaces::new),
-            new FormatRaise(runtime, proposer, capabilities, clock));
+            new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
+            new FormatUpgrader(runtime, proposer, capabilities, clock));
     requests.bind(proposer, ownership, runs);
     healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
     healthChecks.register("quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
-    ownership.permit().leave("safe mode", crashGuard.isSafeMode());
-    runs.begin(reader.awake());
+    ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
+    runs.startReplicas(reader.awakeRuns());
     new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
-    queuesRestored();
-    ownership.look();
+    restoreQueueAlarms();
+    ownership.onMembersChanged();
   }
 
   private @Nullable Runs runs() {
-    Moving now = moving;
+    BoundComponents now = components;
     return now == null ? null : now.runs;
   }
 
@@ -204,12 +204,12 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /** Hands off up to {@code slots} slots to another process. Only slots with no work in flight are chosen. */
-  void give(Holder to, int slots, BitSet of) {
-    moving().runs.give(to, slots, of);
+  void handOffSlots(Holder to, int slots, BitSet of) {
+    components().runs.handOffSlots(to, slots, of);
   }
 
-  private Moving moving() {
-    Moving now = moving;
+  private BoundComponents components() {
+    BoundComponents now = components;
     if (now == null) {
       throw new IllegalStateException("the engine was used before it was bound to its group");
     }
@@ -239,13 +239,13 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /** Returns the registry of latency listeners. */
-  public LatencyRecorder.All latencies() {
+  public LatencyRecorder.Composite latencies() {
     return latencies;
   }
 
   /** Sets the callback that forwards the divergences of this node's replicas to the leader. It must be fast. */
-  public void reportDivergences(Consumer<Request.Diverged> told) {
-    moving().runs.reportDivergences(told);
+  public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
+    components().runs.setDivergenceReporter(reporter);
   }
 
   /** Returns the clock that workflows see. */
@@ -266,13 +266,13 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /** Sets the task that runs on the apply thread whenever the roster has changed. It must be fast. */
-  public void onRoster(Runnable task) {
-    onRoster = task;
+  public void onRosterChanged(Runnable task) {
+    onRosterChanged = task;
   }
 
   /** Sets the channel for requests to other nodes. Call this before {@link #bind}. */
-  public void courier(Courier way) {
-    courier = way;
+  public void peerChannel(PeerChannel channel) {
+    peerChannel = channel;
   }
 
   /**
@@ -291,12 +291,12 @@ public final class WorkflowEngine implements StateMachine {
 
   /** Serves an ownership request from another node. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
-    return moving().ownership.serve(request);
+    return components().ownership.serve(request);
   }
 
   /** Whether no run has started yet and the initial distribution of slots across the nodes is still in progress. */
-  public boolean isSharingOut() {
-    return openRuns + endedRuns == 0 && capabilities.isSharingOut();
+  public boolean isInitialAssignmentPending() {
+    return openRuns + endedRuns == 0 && capabilities.isDistributingSlots();
   }
 
   /**
@@ -306,17 +306,17 @@ public final class WorkflowEngine implements StateMachine {
    *
    * @return whether the group is new, that is, has no runs
    */
-  public boolean foundWithoutSilentMembers() {
+  public boolean raiseFormatIfNew() {
     if (openRuns + endedRuns > 0) {
       return false;
     }
-    moving().formatRaise.lookAtThoseSeen();
+    components().formatUpgrader.maybeRaiseIgnoringUnseenMembers();
     return true;
   }
 
   /** Returns the component that tracks which workflows this process owns. */
   public Ownership ownership() {
-    return moving().ownership;
+    return components().ownership;
   }
 
   /** Returns this node's view of the group's leader. */
@@ -331,7 +331,7 @@ public final class WorkflowEngine implements StateMachine {
 
   /** Returns the latency from proposing a command on this node to applying it here, in microseconds. */
   public LogStats.Histogram commandMicros() {
-    return moving().proposer.micros();
+    return components().proposer.latencyMicros();
   }
 
   /** Returns the voters and learners, as applied on this node. */
@@ -343,27 +343,27 @@ public final class WorkflowEngine implements StateMachine {
   public EngineStatus status() {
     Runs bound = runs();
     return new EngineStatus(
-        bound != null && moving().proposer.leads(),
+        bound != null && components().proposer.isLeader(),
         leadership.term(),
         appliedIndex,
         durability.durableIndex(),
         openRuns,
         endedRuns,
         asleepRuns,
-        bound == null ? 0 : bound.awake(),
-        bound == null ? 0 : bound.blocked(),
+        bound == null ? 0 : bound.awakeCount(),
+        bound == null ? 0 : bound.blockedCount(),
         bound == null ? 0 : bound.longestBlockedMs(),
-        bound == null ? 0 : bound.stuck(),
+        bound == null ? 0 : bound.stuckCount(),
         bound == null ? 0 : bound.effectsInFlight(),
         bound == null ? 0 : bound.oldestEffectMs(),
-        bound == null ? 0 : bound.leftEffects(),
+        bound == null ? 0 : bound.abandonedEffects(),
         config.limits().maxOpenRuns(),
         requests.isOverloaded(),
         requests.refusedStarts(),
-        bound == null ? 0 : bound.divergences(),
-        bound == null ? 0 : moving().ownership.share(),
-        bound == null ? 0 : moving().ownership.received(),
-        bound == null ? 0 : moving().scheduler.failing(),
+        bound == null ? 0 : bound.divergenceCount(),
+        bound == null ? 0 : components().ownership.share(),
+        bound == null ? 0 : components().ownership.receivedSlots(),
+        bound == null ? 0 : components().scheduler.failingCount(),
         bound == null ? RunMemory.Usage.NONE : bound.memory().usage(),
         crashGuard.quarantinedRuns());
   }
@@ -376,17 +376,17 @@ public final class WorkflowEngine implements StateMachine {
   /**
    * Whether the calling thread is applying entries or writing their results, and so holds the lock of the open batch.
    */
-  public boolean isWritingHere() {
-    return open.isInUseHere();
+  public boolean isCurrentThreadApplying() {
+    return openBatch.isHeldByCurrentThread();
   }
 
   /**
    * Starts no more at-most-once side effects, and returns whether those in flight have finished; see
-   * {@link Runs#drained}.
+   * {@link Runs#tryDrain}.
    */
-  public boolean drained() {
+  public boolean tryDrain() {
     Runs bound = runs();
-    return bound == null || bound.drained();
+    return bound == null || bound.tryDrain();
   }
 
   /** Stops side effects permanently, because the node is about to close. */
@@ -402,7 +402,7 @@ public final class WorkflowEngine implements StateMachine {
    * restart in this term. Always request a transfer through this method, not directly from the group.
    */
   public void transferLeadership(long node) {
-    Moving now = moving;
+    BoundComponents now = components;
     if (now == null || stopped) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "node " + config.node() + " is not running; ask another one");
@@ -419,8 +419,8 @@ public final class WorkflowEngine implements StateMachine {
 
   @Override
   public void founded(ConfState members) {
-    applier.founded(members);
-    groupChanged();
+    applier.bootstrap(members);
+    onGroupChanged();
   }
 
   @Override
@@ -437,34 +437,34 @@ public final class WorkflowEngine implements StateMachine {
     if (stopped || batch.isEmpty()) {
       return;
     }
-    durability.check();
+    durability.throwIfFailed();
     long bytes = bytes(batch);
-    List<Applied> events = open.apply(batch, bytes, writesAtOnce);
+    List<Applied> events = openBatch.apply(batch, bytes, writesAtOnce);
     if (applier.hasChangedGroup()) {
-      moving().runs.clusterId(applier.meta().clusterId());
+      components().runs.setClusterId(applier.meta().clusterId());
     }
     clock.applied(applier.meta().clockMs());
-    Runs bound = moving().runs;
+    Runs bound = components().runs;
     for (Applied event : events) {
       bound.applied(event);
-      index.applied(event);
-      tell(event);
+      index.onApplied(event);
+      dispatch(event);
     }
-    applier.revisions(bound::revised);
-    bound.appliedAll();
-    durability.written(applier.applied().index(), bytes);
+    applier.reportRevisions(bound::setRevision);
+    bound.onBatchApplied();
+    durability.recordWritten(applier.applied().index(), bytes);
     if (applier.hasChangedGroup()) {
       if (roster.revision() != applier.roster().revision()) {
         // Flush now: without its peers' addresses, a node could not fetch the state that it loses in a crash.
         durability.flushNow();
       }
-      groupChanged();
+      onGroupChanged();
     }
-    published();
-    moving().proposer.applied(appliedIndex);
-    moving().ownership.applied(batch);
-    activateIfDue();
-    open.writeIfLarge();
+    publishAppliedState();
+    components().proposer.applied(appliedIndex);
+    components().ownership.onApplied(batch);
+    activateIfReady();
+    openBatch.writeIfLarge();
   }
 
   private static long bytes(List<Committed> batch) {
@@ -477,10 +477,10 @@ public final class WorkflowEngine implements StateMachine {
     return bytes;
   }
 
-  private void tell(Applied event) {
+  private void dispatch(Applied event) {
     switch (event) {
       case Applied.Started started -> {
-        requests.applied(started);
+        requests.onApplied(started);
         if (started.created()) {
           listener.checkpointApplied(config.node(), started.info().workflowId(), 0, started.term());
         }
@@ -490,101 +490,101 @@ public final class WorkflowEngine implements StateMachine {
           listener.checkpointApplied(config.node(), advanced.info().workflowId(), entry.position(), entry.author().epoch());
         }
       }
-      case Applied.Requested requested -> requests.applied(requested);
-      case Applied.Answered answered -> waits.answered(answered);
+      case Applied.RequestHandled requested -> requests.onApplied(requested);
+      case Applied.UpdateAnswered answered -> waits.onUpdateAnswered(answered);
       case Applied.Ended ended -> {
-        waits.ended(ended);
-        if (actsFor(ended)) {
-          latencies.runEnded(ended.info().type(), ended.status(), ended.tookMs());
+        waits.onRunEnded(ended);
+        if (ownedAtEnd(ended)) {
+          latencies.runEnded(ended.info().type(), ended.status(), ended.durationMs());
         }
       }
       case Applied.Announced announced -> capabilities.announced(announced.node());
-      case Applied.Rescheduled schedule -> moving().scheduler.changed(schedule);
+      case Applied.ScheduleChanged schedule -> components().scheduler.changed(schedule);
       case Applied.QueueDue due -> {
-        moving().queueAlarm.due(due.queue(), due.dueMs());
+        components().queueAlarm.setDeadline(due.queue(), due.dueMs());
         latencies.queueSeen(due.queue());
       }
-      case Applied.HolderSeen seen -> moving().holderAlarm.due(seen.holder(), seen.dueMs());
+      case Applied.HolderHeartbeat seen -> components().holderAlarm.setDeadline(seen.holder(), seen.expiryMs());
       default -> {}
     }
   }
 
-  private void queuesRestored() {
-    moving().queueAlarm.restored(reader.queuesDue());
-    holdersRestored();
+  private void restoreQueueAlarms() {
+    components().queueAlarm.restored(reader.queueDueTimes());
+    restoreHolderAlarms();
   }
 
-  private void holdersRestored() {
+  private void restoreHolderAlarms() {
     long nowMs = clock.nowMs();
-    Map<Holder, Long> silent = new HashMap<>();
-    reader.placeHolders().forEach(seen -> silent.put(seen.holder(), seen.dueMs(nowMs)));
-    moving().holderAlarm.restored(silent);
+    Map<Holder, Long> deadlinesMs = new HashMap<>();
+    reader.permitHolders().forEach(seen -> deadlinesMs.put(seen.holder(), seen.expiryMs(nowMs)));
+    components().holderAlarm.restored(deadlinesMs);
   }
 
   /** Whether this process owned the run when it ended, so that only one node records the run's latency. */
-  private boolean actsFor(Applied.Ended ended) {
-    Ownership ownership = moving().ownership;
-    return ownership.owners().inForce()
+  private boolean ownedAtEnd(Applied.Ended ended) {
+    Ownership ownership = components().ownership;
+    return ownership.owners().isInEffect()
         ? ownership.epoch(ended.info().ownerSlot()) != Ownership.PASSIVE
-        : leadership.ledLastIn(ended.term());
+        : leadership.isLastLedTerm(ended.term());
   }
 
-  private void published() {
-    capabilities.owners(applier.owners());
+  private void publishAppliedState() {
+    capabilities.setOwners(applier.owners());
     appliedIndex = applier.applied().index();
-    leadership.applied(applier.applied().term());
+    leadership.onApplied(applier.applied().term());
     openRuns = applier.meta().openRuns();
     endedRuns = applier.meta().endedRuns();
     asleepRuns = applier.meta().asleepRuns();
     clusterId = applier.meta().clusterId();
-    waits.appliedUpTo(appliedIndex);
-    requests.appliedUpTo(appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
+    waits.onAppliedUpTo(appliedIndex);
+    requests.onAppliedUpTo(appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
   }
 
   /** Propagates the applied membership, roster and format to the components that depend on them. */
-  private void groupChanged() {
+  private void onGroupChanged() {
     ConfState members = applier.applied().confState();
-    capabilities.members(members);
-    capabilities.format(applier.meta().format());
+    capabilities.setMembers(members);
+    capabilities.setFormat(applier.meta().format());
     configuration = members;
     roster = applier.roster();
-    leadership.voters(members.voters());
-    Moving now = moving;
+    leadership.setVoters(members.voters());
+    BoundComponents now = components;
     if (now != null) {
-      now.formatRaise.look();
-      now.ownership.look();
+      now.formatUpgrader.maybeRaise();
+      now.ownership.onMembersChanged();
     }
-    onRoster.run();
+    onRosterChanged.run();
   }
 
   @Override
   public void roleChanged(RoleChange change) {
-    moving().proposer.roleChanged();
-    leadership.changed(change);
-    moving().ownership.role(change);
+    components().proposer.roleChanged();
+    leadership.onRoleChanged(change);
+    components().ownership.onRoleChange(change);
     if (stopped) {
       return;
     }
-    Runs bound = moving().runs;
-    bound.leads(change.leader());
-    long active = moving().proposer.ledTerm();
+    Runs bound = components().runs;
+    bound.setLeader(change.leader());
+    long active = components().proposer.leaderTerm();
     if (active != Proposer.PASSIVE && (!change.leads() || active != change.term())) {
       bound.deactivate();
       listener.deactivated(config.node(), active);
     }
-    activateIfDue();
+    activateIfReady();
   }
 
   /** Activates this node once it is the leader and has applied an entry of its own term. */
-  private void activateIfDue() {
-    Runs bound = moving().runs;
+  private void activateIfReady() {
+    Runs bound = components().runs;
     long term = leadership.term();
-    if (leadership.role().leads() && !moving().proposer.leads() && applier.applied().term() == term) {
+    if (leadership.role().leads() && !components().proposer.isLeader() && applier.applied().term() == term) {
       bound.activate(term);
-      moving().scheduler.activate();
-      moving().queueAlarm.activate();
-      holdersRestored();
-      moving().formatRaise.activated();
+      components().scheduler.activate();
+      components().queueAlarm.activate();
+      restoreHolderAlarms();
+      components().formatUpgrader.onActivated();
       listener.activated(config.node(), term);
     }
   }
@@ -600,26 +600,26 @@ public final class WorkflowEngine implements StateMachine {
     if (stopped) {
       return;
     }
-    durability.check();
-    open.write();
+    durability.throwIfFailed();
+    openBatch.write();
     applier.restore((StateImage.Staging) staging);
-    moving().runs.clusterId(applier.meta().clusterId());
-    durability.durable(applier.applied().index());
+    components().runs.setClusterId(applier.meta().clusterId());
+    durability.markDurable(applier.applied().index());
     clock.applied(applier.meta().clockMs());
-    capabilities.replaced(reader.nodes());
-    moving().ownership.owners(applier.owners());
-    moving().runs.restored(reader.awake());
-    moving().runs.ownershipChanged();
-    moving().ownership.restored(applier.applied().index(), applier.applied().term());
-    moving().scheduler.activate();
-    queuesRestored();
+    capabilities.replaceAnnouncements(reader.nodes());
+    components().ownership.onTableChanged(applier.owners());
+    components().runs.restored(reader.awakeRuns());
+    components().runs.ownershipChanged();
+    components().ownership.onRestored(applier.applied().index(), applier.applied().term());
+    components().scheduler.activate();
+    restoreQueueAlarms();
     reader.queues(clock.nowMs()).forEach(queue -> latencies.queueSeen(queue.name()));
-    requests.restored();
-    waits.restored();
-    index.replaced();
+    requests.onSnapshotRestored();
+    waits.onSnapshotRestored();
+    index.onStateReplaced();
     snapshotsInstalled++;
-    groupChanged();
-    published();
+    onGroupChanged();
+    publishAppliedState();
   }
 
   @Override
@@ -649,7 +649,7 @@ public final class WorkflowEngine implements StateMachine {
   public void close() {
     stop(false);
     try {
-      open.write();
+      openBatch.write();
     } catch (StorageException failed) {
       // The store reports the failure again when it is closed, and the unwritten entries are still in the log.
     }
@@ -662,7 +662,7 @@ public final class WorkflowEngine implements StateMachine {
 
   private void stop(boolean abandon) {
     stopped = true;
-    Moving now = moving;
+    BoundComponents now = components;
     if (now != null) {
       now.ownership.stop();
       now.runs.stop(abandon);

@@ -13,7 +13,7 @@ import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.engine.HealthChecks;
-import io.raftoral.workflow.node.Measured;
+import io.raftoral.workflow.node.MetricsSource;
 import io.raftoral.workflow.node.Measurements;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,23 +37,23 @@ public final class RaftoralMetrics implements MeterBinder {
 
   private static final double MS_PER_SECOND = 1_000;
 
-  private final Measured node;
+  private final MetricsSource node;
   private Measurements last;
-  private long lastNs;
+  private long measuredNanos;
 
   /** Whether the node was responsive at the last measurement. */
-  private boolean answers = true;
+  private boolean responsive = true;
 
   /** The divergence count at the last measurement. */
   private long divergences;
 
-  private long divergedNs;
+  private long lastDivergenceNanos;
 
   /** The baseline for quantiles, measured one to two windows ago. */
-  private Measurements old;
+  private Measurements quantileBaseline;
 
-  private Measurements newer;
-  private long newerNs;
+  private Measurements nextBaseline;
+  private long nextBaselineNanos;
 
   /**
    * Creates the metrics of one node.
@@ -61,75 +61,75 @@ public final class RaftoralMetrics implements MeterBinder {
    * @throws IllegalArgumentException if the node was not created by {@code Raftoral.node(...).start()}
    */
   public RaftoralMetrics(RaftoralNode node) {
-    if (!(node instanceof Measured measured)) {
+    if (!(node instanceof MetricsSource measured)) {
       throw new IllegalArgumentException("not a node that was started by Raftoral: " + node);
     }
     this.node = measured;
     this.last = measured.measurements();
-    this.lastNs = System.nanoTime();
-    this.newer = last;
-    this.newerNs = lastNs;
-    this.old = last;
-    noticeDivergences();
+    this.measuredNanos = System.nanoTime();
+    this.nextBaseline = last;
+    this.nextBaselineNanos = measuredNanos;
+    this.quantileBaseline = last;
+    trackDivergences();
   }
 
-  private synchronized Measurements now() {
+  private synchronized Measurements measurements() {
     long nowNs = System.nanoTime();
-    if (nowNs - lastNs > MAX_AGE_NS) {
+    if (nowNs - measuredNanos > MAX_AGE_NS) {
       last = node.measurements();
-      answers = node.answers();
-      lastNs = System.nanoTime();
-      noticeDivergences();
-      if (lastNs - newerNs > WINDOW_NS) {
-        old = newer;
-        newer = last;
-        newerNs = lastNs;
+      responsive = node.isResponsive();
+      measuredNanos = System.nanoTime();
+      trackDivergences();
+      if (measuredNanos - nextBaselineNanos > WINDOW_NS) {
+        quantileBaseline = nextBaseline;
+        nextBaseline = last;
+        nextBaselineNanos = measuredNanos;
       }
     }
     return last;
   }
 
-  private void noticeDivergences() {
+  private void trackDivergences() {
     if (last.engine().divergences() > divergences) {
       divergences = last.engine().divergences();
-      divergedNs = lastNs;
+      lastDivergenceNanos = measuredNanos;
     }
   }
 
   /** Returns the seconds since the last divergence was observed; NaN if there was none. */
-  private synchronized double sinceDivergence() {
-    Measurements now = now();
-    return now.engine().divergences() == 0 ? Double.NaN : (lastNs - divergedNs) / 1e9;
+  private synchronized double secondsSinceDivergence() {
+    Measurements now = measurements();
+    return now.engine().divergences() == 0 ? Double.NaN : (measuredNanos - lastDivergenceNanos) / 1e9;
   }
 
   /**
    * Returns the value, or 0 if the node is unresponsive. Otherwise a failed or hung node would appear to lead forever.
    */
-  private synchronized double current(ToDoubleFunction<Measurements> value) {
-    Measurements now = now();
-    return answers ? value.applyAsDouble(now) : 0;
+  private synchronized double valueIfResponsive(ToDoubleFunction<Measurements> value) {
+    Measurements now = measurements();
+    return responsive ? value.applyAsDouble(now) : 0;
   }
 
   /** Returns an upper bound of the quantile, in seconds; NaN if the window has no samples. */
   private synchronized double quantile(double part, Function<Measurements, LogStats.Histogram> micros) {
-    LogStats.Histogram recent = micros.apply(now()).since(micros.apply(old));
+    LogStats.Histogram recent = micros.apply(measurements()).since(micros.apply(quantileBaseline));
     return recent.total() == 0 ? Double.NaN : recent.quantile(part) / 1e6;
   }
 
   @Override
   public void bindTo(MeterRegistry registry) {
     Binding binding = new Binding(registry, Tags.of("cluster", last.cluster(), "node", last.node()));
-    raft(binding);
-    log(binding);
-    disk(binding);
-    clock(binding);
-    certificate(binding);
-    transport(binding);
-    engine(binding);
-    memory(binding);
-    last.healthChecks().forEach(check -> healthCheck(binding, check));
-    Timers timers = new Timers(registry, binding.common, queue -> queue(binding, queue));
-    node.latencies().tell(registry, timers);
+    bindRaft(binding);
+    bindLog(binding);
+    bindDisk(binding);
+    bindClock(binding);
+    bindCertificate(binding);
+    bindTransport(binding);
+    bindEngine(binding);
+    bindMemory(binding);
+    last.healthChecks().forEach(check -> bindHealthCheck(binding, check));
+    LatencyTimers timers = new LatencyTimers(registry, binding.common, queue -> bindQueue(binding, queue));
+    node.latencies().register(registry, timers);
     last.queues().keySet().forEach(timers::queueSeen);
   }
 
@@ -147,7 +147,7 @@ public final class RaftoralMetrics implements MeterBinder {
      * Removes any existing meter with this name and tags, and returns all tags. A registry keeps the first meter that
      * was registered, which would keep measuring the closed node after a restart.
      */
-    private Tags free(String name, Tags tags) {
+    private Tags removeExisting(String name, Tags tags) {
       Tags all = common.and(tags);
       var _ = registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
       return all;
@@ -159,14 +159,14 @@ public final class RaftoralMetrics implements MeterBinder {
           Gauge.builder(name, RaftoralMetrics.this, value)
               .baseUnit(unit.isEmpty() ? null : unit)
               .description(description)
-              .tags(free(name, tags))
+              .tags(removeExisting(name, tags))
               .strongReference(true)
               .register(registry);
     }
 
     /** Registers a gauge that keeps its last value when the node stops. */
     void gauge(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
-      register(name, unit, description, tags, metrics -> value.applyAsDouble(metrics.now()));
+      register(name, unit, description, tags, metrics -> value.applyAsDouble(metrics.measurements()));
     }
 
     void gauge(String name, String description, ToDoubleFunction<Measurements> value) {
@@ -174,20 +174,20 @@ public final class RaftoralMetrics implements MeterBinder {
     }
 
     /** Registers a gauge that reads 0 while the node is stopped or unresponsive. */
-    void current(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
-      register(name, unit, description, tags, metrics -> metrics.current(value));
+    void liveGauge(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
+      register(name, unit, description, tags, metrics -> metrics.valueIfResponsive(value));
     }
 
-    void current(String name, String description, ToDoubleFunction<Measurements> value) {
-      current(name, "", description, Tags.empty(), value);
+    void liveGauge(String name, String description, ToDoubleFunction<Measurements> value) {
+      liveGauge(name, "", description, Tags.empty(), value);
     }
 
     void counter(String name, String unit, String description, Tags tags, ToDoubleFunction<Measurements> value) {
       var _ =
-          FunctionCounter.builder(name, RaftoralMetrics.this, metrics -> value.applyAsDouble(metrics.now()))
+          FunctionCounter.builder(name, RaftoralMetrics.this, metrics -> value.applyAsDouble(metrics.measurements()))
               .baseUnit(unit.isEmpty() ? null : unit)
               .description(description)
-              .tags(free(name, tags))
+              .tags(removeExisting(name, tags))
               .register(registry);
     }
 
@@ -223,24 +223,24 @@ public final class RaftoralMetrics implements MeterBinder {
    * Whether a member is unresponsive. The activity flag alone is not enough, because it is reset in every election
    * timeout; a member that is really lost is also being probed.
    */
-  private static boolean isSilent(Status.Peer member) {
+  private static boolean isUnresponsive(Status.Peer member) {
     return !member.recentlyActive() && member.replication() == Status.Replication.PROBE;
   }
 
-  private static void raft(Binding to) {
+  private static void bindRaft(Binding to) {
     to.gauge("raftoral.raft.term", "Current term", now -> now.raft().term());
     for (RoleName role : RoleName.values()) {
-      to.current(
+      to.liveGauge(
           "raftoral.raft.role",
           "",
           "1 for this node's current role",
           Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
           now -> now.raft().role() == role ? 1 : 0);
     }
-    to.current(
+    to.liveGauge(
         "raftoral.raft.members.silent", "Unresponsive members; 0 unless this node is the leader",
-        now -> now.raft().peers().stream().filter(RaftoralMetrics::isSilent).count());
-    to.current("raftoral.raft.leader.id", "ID of the known leader; 0 if none", now -> now.raft().leader());
+        now -> now.raft().peers().stream().filter(RaftoralMetrics::isUnresponsive).count());
+    to.liveGauge("raftoral.raft.leader.id", "ID of the known leader; 0 if none", now -> now.raft().leader());
     to.counter(
         "raftoral.raft.leader.changes", "Leader changes observed by this node", now -> now.leaderChanges());
     to.quantiles(
@@ -259,19 +259,19 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.raft.commit.lag",
         "Entries that are not committed yet",
         now -> Math.max(0, now.raft().lastIndex() - now.raft().commit()));
-    to.current(
+    to.liveGauge(
         "raftoral.raft.uncommitted",
         "bytes",
         "Size of this leader's proposals that are not applied yet",
         Tags.empty(),
         now -> now.raft().uncommittedBytes());
-    to.current(
+    to.liveGauge(
         "raftoral.raft.inflight",
         "bytes",
         "Size of unacknowledged entries sent to followers; 0 unless this node is the leader",
         Tags.empty(),
         now -> now.raft().peers().stream().mapToLong(peer -> peer.inFlightBytes()).sum());
-    to.current(
+    to.liveGauge(
         "raftoral.raft.snapshots.sending",
         "Followers that are being sent a snapshot",
         now -> now.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
@@ -288,13 +288,13 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.raft.messages.rejected", "Malformed peer messages", now -> now.raft().rejectedMessages());
   }
 
-  private static void log(Binding to) {
+  private static void bindLog(Binding to) {
     to.counter("raftoral.log.calls", "Write calls to the log", now -> now.log().calls());
     to.counter("raftoral.log.batches", "Batches written (group commits)", now -> now.log().batches());
     to.counter("raftoral.log.syncs", "Batches synced", now -> now.log().syncs());
     to.counter("raftoral.log.entries", "Entries written", now -> now.log().entries());
     to.counter("raftoral.log.written", "bytes", "Size of all batches", Tags.empty(), now -> now.log().bytes());
-    to.current("raftoral.log.waiting", "Queued log writes", now -> now.log().waiting());
+    to.liveGauge("raftoral.log.waiting", "Queued log writes", now -> now.log().waiting());
     to.quantiles(
         "raftoral.log.sync", "Recent log sync latency, within a factor of two", now -> now.log().syncMicros());
     to.gauge("raftoral.log.size", "bytes", "Size of the log on disk", Tags.empty(), Measurements::logBytes);
@@ -303,37 +303,37 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.state.durable.index", "Index up to which the state is durable", now -> now.engine().durableIndex());
   }
 
-  private static void disk(Binding to) {
+  private static void bindDisk(Binding to) {
     to.gauge(
         "raftoral.disk.free", "bytes", "Free space on this node's data disk", Tags.empty(),
         now -> now.condition().freeDiskBytes() < 0 ? Double.NaN : now.condition().freeDiskBytes());
     to.gauge("raftoral.disk.low", "1 if free disk space is too low to lead", now -> now.condition().diskLow() ? 1 : 0);
   }
 
-  private static void clock(Binding to) {
+  private static void bindClock(Binding to) {
     to.gauge("raftoral.warnings", "Warnings shown by raftoral cluster status", Measurements::warnings);
-    to.current(
+    to.liveGauge(
         "raftoral.clock.offset", "seconds", "How far this node's clock is ahead of the voters' median", Tags.empty(),
-        Measurements::clockOffSeconds);
+        Measurements::clockSkewSeconds);
     to.gauge(
         "raftoral.clock.ahead", "seconds", "How far workflow time is ahead of real time", Tags.empty(),
         Measurements::timeAheadSeconds);
   }
 
-  private static void healthCheck(Binding to, HealthChecks.CheckResult check) {
+  private static void bindHealthCheck(Binding to, HealthChecks.CheckResult check) {
     to.gauge(
         "raftoral.health.problem", "", "1 while the node has a problem of this kind",
         Tags.of("kind", check.kind(), "severity", check.severity().name().toLowerCase(Locale.ROOT)),
         now -> now.healthChecks().stream().anyMatch(result -> result.kind().equals(check.kind()) && result.message() != null) ? 1 : 0);
   }
 
-  private static void certificate(Binding to) {
+  private static void bindCertificate(Binding to) {
     to.gauge(
         "raftoral.certificate.left", "seconds", "Time until this node's certificate expires", Tags.empty(),
-        Measurements::certificateSeconds);
+        Measurements::certificateRemainingSeconds);
   }
 
-  private static void transport(Binding to) {
+  private static void bindTransport(Binding to) {
     to.counters(
         "raftoral.transport.messages.sent", "Raft messages sent", "kind", TransportStats.messageKinds(),
         now -> now.transport().messagesSent());
@@ -350,34 +350,34 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.transport.requests.refused", "Requests rejected", "cause", TransportStats.requestRefusals(),
         now -> now.transport().requestsRefused());
     to.counter("raftoral.transport.requests.served", "Requests served", now -> now.transport().requestsServed());
-    to.current("raftoral.transport.requests.outstanding", "Requests in flight", now -> now.transport().requestsOutstanding());
+    to.liveGauge("raftoral.transport.requests.outstanding", "Requests in flight", now -> now.transport().requestsOutstanding());
     to.counter("raftoral.transport.sent", "bytes", "Bytes sent", Tags.empty(), now -> now.transport().bytesSent());
     to.counter("raftoral.transport.received", "bytes", "Bytes received", Tags.empty(), now -> now.transport().bytesReceived());
     to.counter("raftoral.transport.frames.sent", "Frames sent", now -> now.transport().framesSent());
     to.counter("raftoral.transport.frames.received", "Frames received", now -> now.transport().framesReceived());
-    to.current(
+    to.liveGauge(
         "raftoral.transport.queued", "bytes", "Size of messages queued for peers", Tags.empty(), now -> now.transport().queuedBytes());
-    to.current("raftoral.transport.congested", "Peers with a congested connection", now -> now.transport().congestedPeers());
+    to.liveGauge("raftoral.transport.congested", "Peers with a congested connection", now -> now.transport().congestedPeers());
     String connections = "raftoral.transport.connections";
-    to.current(connections, "", "Open connections", Tags.of("kind", "to_peer"), now -> now.transport().outboundLinks());
-    to.current(connections, "", "Open connections", Tags.of("kind", "from_peer"), now -> now.transport().inboundPeers());
-    to.current(connections, "", "Open connections", Tags.of("kind", "client"), now -> now.transport().clients());
+    to.liveGauge(connections, "", "Open connections", Tags.of("kind", "to_peer"), now -> now.transport().outboundLinks());
+    to.liveGauge(connections, "", "Open connections", Tags.of("kind", "from_peer"), now -> now.transport().inboundPeers());
+    to.liveGauge(connections, "", "Open connections", Tags.of("kind", "client"), now -> now.transport().clients());
   }
 
-  private static void engine(Binding to) {
-    to.current("raftoral.engine.active", "1 if this node is the leader and is ready", now -> now.engine().active() ? 1 : 0);
-    to.current("raftoral.owners.share", "Fraction of all slots that this node owns, from 0 to 1", now -> now.engine().share());
+  private static void bindEngine(Binding to) {
+    to.liveGauge("raftoral.engine.active", "1 if this node is the leader and is ready", now -> now.engine().active() ? 1 : 0);
+    to.liveGauge("raftoral.owners.share", "Fraction of all slots that this node owns, from 0 to 1", now -> now.engine().share());
     to.counter("raftoral.owners.moves", "Slots received from other nodes", now -> now.engine().receivedSlots());
     to.gauge("raftoral.engine.runs.open", "Runs that have not ended", now -> now.engine().openRuns());
     to.gauge("raftoral.engine.runs.ended", "Ended runs that are retained", now -> now.engine().endedRuns());
-    to.current("raftoral.engine.runs.blocked", "Runs that are blocked on this node", now -> now.engine().blockedRuns());
-    to.current(
+    to.liveGauge("raftoral.engine.runs.blocked", "Runs that are blocked on this node", now -> now.engine().blockedRuns());
+    to.liveGauge(
         "raftoral.engine.runs.blocked.longest", "seconds", "Longest time a run has been blocked here", Tags.empty(),
         now -> now.engine().longestBlockedMs() / MS_PER_SECOND);
-    to.current(
+    to.liveGauge(
         "raftoral.engine.runs.stuck", "Runs that loop or block in workflow code on this node",
         now -> now.engine().stuckRuns());
-    to.current(
+    to.liveGauge(
         "raftoral.engine.runs.quarantined", "Runs that this node does not execute because they killed its process",
         now -> now.engine().quarantinedRuns());
     to.counter(
@@ -385,55 +385,55 @@ public final class RaftoralMetrics implements MeterBinder {
         now -> now.engine().divergences());
     to.register(
         "raftoral.engine.divergences.last", "seconds", "Time since the last divergence", Tags.empty(),
-        RaftoralMetrics::sinceDivergence);
-    to.current(
+        RaftoralMetrics::secondsSinceDivergence);
+    to.liveGauge(
         "raftoral.schedules.failing", "Schedules whose last two runs failed or whose queue does not exist, reported by the leader", now -> now.engine().failingSchedules());
     to.gauge(
         "raftoral.engine.runs.limit", "Open runs above which starts are rejected", now -> now.engine().maxOpenRuns());
-    to.current(
+    to.liveGauge(
         "raftoral.engine.overloaded",
         "1 while starts are rejected because the node is overloaded",
         now -> now.engine().overloaded() ? 1 : 0);
     to.counters(
-        "raftoral.engine.starts.refused", "Rejected starts of this node's clients", "cause", Measurements.refusals(),
+        "raftoral.engine.starts.refused", "Rejected starts of this node's clients", "cause", Measurements.refusalCauses(),
         now -> now.refusedStarts());
-    to.current("raftoral.engine.effects", "Side effects running on this node", now -> now.engine().effectsInFlight());
-    to.current(
+    to.liveGauge("raftoral.engine.effects", "Side effects running on this node", now -> now.engine().effectsInFlight());
+    to.liveGauge(
         "raftoral.engine.effects.oldest", "seconds", "Age of the oldest running side effect", Tags.empty(),
         now -> now.engine().oldestEffectMs() / MS_PER_SECOND);
-    to.current(
+    to.liveGauge(
         "raftoral.engine.effects.left", "Side effects still running after their timeout or cancellation",
         now -> now.engine().leftEffects());
   }
 
-  private static void memory(Binding to) {
+  private static void bindMemory(Binding to) {
     to.gauge("raftoral.engine.memory.limit", "bytes", "Heap budget for runs", Tags.empty(), now -> now.engine().memory().budgetBytes());
-    to.current("raftoral.engine.memory.used", "bytes", "Estimated heap use of runs", Tags.empty(), now -> now.engine().memory().usedBytes());
+    to.liveGauge("raftoral.engine.memory.used", "bytes", "Estimated heap use of runs", Tags.empty(), now -> now.engine().memory().usedBytes());
     to.counter("raftoral.engine.memory.evictions", "Runs and shadows evicted from memory", now -> now.engine().memory().evictions());
     String runs = "raftoral.engine.memory.runs";
     String what = "Awake runs by their state in this node's memory";
-    to.current(runs, "", what, Tags.of("state", "loaded"), now -> now.engine().memory().loadedRuns());
-    to.current(runs, "", what, Tags.of("state", "evicted_shadow"), now -> now.engine().memory().evictedShadows());
-    to.current(runs, "", what, Tags.of("state", "suspended"), now -> now.engine().memory().suspendedRuns());
-    to.current(runs, "", what, Tags.of("state", "queued"), now -> now.engine().memory().queuedRuns());
+    to.liveGauge(runs, "", what, Tags.of("state", "loaded"), now -> now.engine().memory().loadedRuns());
+    to.liveGauge(runs, "", what, Tags.of("state", "evicted_shadow"), now -> now.engine().memory().evictedShadows());
+    to.liveGauge(runs, "", what, Tags.of("state", "suspended"), now -> now.engine().memory().suspendedRuns());
+    to.liveGauge(runs, "", what, Tags.of("state", "queued"), now -> now.engine().memory().queuedRuns());
   }
 
-  private static void queue(Binding to, String name) {
+  private static void bindQueue(Binding to, String name) {
     Tags tags = Tags.of("queue", name);
     to.gauge(
-        "raftoral.queue.waiting", "", "Runs and side effects waiting in the queue", tags, now -> of(now, name, QueueDescription::waiting));
-    to.gauge("raftoral.queue.capacity", "", "Maximum number of waiting entries", tags, now -> of(now, name, queue -> queue.limits().waiting()));
+        "raftoral.queue.waiting", "", "Runs and side effects waiting in the queue", tags, now -> queueValue(now, name, QueueDescription::waiting));
+    to.gauge("raftoral.queue.capacity", "", "Maximum number of waiting entries", tags, now -> queueValue(now, name, queue -> queue.limits().waiting()));
     to.gauge(
         "raftoral.queue.running", "", "Runs and side effects that hold a permit of the queue", tags,
-        now -> of(now, name, QueueDescription::running));
-    to.counter("raftoral.queue.begun", "", "Runs and side effects dispatched", tags, now -> of(now, name, QueueDescription::begun));
+        now -> queueValue(now, name, QueueDescription::running));
+    to.counter("raftoral.queue.begun", "", "Runs and side effects dispatched", tags, now -> queueValue(now, name, QueueDescription::begun));
     to.gauge(
         "raftoral.queue.oldest", "seconds", "Age of the oldest waiting entry", tags,
-        now -> of(now, name, RaftoralMetrics::oldestSeconds));
+        now -> queueValue(now, name, RaftoralMetrics::oldestSeconds));
   }
 
   /** Reads a value of a queue; returns 0 if the queue was deleted. */
-  private static double of(Measurements now, String queue, ToDoubleFunction<QueueDescription> value) {
+  private static double queueValue(Measurements now, String queue, ToDoubleFunction<QueueDescription> value) {
     QueueDescription found = now.queues().get(queue);
     return found == null ? 0 : value.applyAsDouble(found);
   }

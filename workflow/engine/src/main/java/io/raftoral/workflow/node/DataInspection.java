@@ -65,7 +65,7 @@ public record DataInspection(Identity identity, List<GroupData> groups) {
 
   private static Map<RunStatus, Long> runs(StateReader reader) {
     Map<RunStatus, Long> counts = new EnumMap<>(RunStatus.class);
-    reader.runs(
+    reader.scanRuns(
         0,
         0,
         (info, head) -> {

@@ -28,12 +28,12 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
 
   @Override
   public byte[] rosterCommand(Roster next) {
-    return CommandCodec.encode(new Command.Enroll(0, next));
+    return CommandCodec.encode(new Command.UpdateRoster(0, next));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> whenApplied(long index) {
-    return engine.waits().index(index);
+    return engine.waits().awaitIndex(index);
   }
 
   @Override

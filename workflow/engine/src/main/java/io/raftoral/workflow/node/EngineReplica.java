@@ -36,16 +36,16 @@ import org.jspecify.annotations.Nullable;
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
   /** How long the first workflow starts in a new cluster wait for members that are down. */
-  private static final long START_PATIENCE_MS = 1_000;
+  private static final long DOWN_MEMBER_TIMEOUT_MS = 1_000;
 
   /** How long those starts wait for the initial slot assignment. Cold JVMs may need more than a second. */
-  private static final long SHARING_PATIENCE_MS = 3_000;
+  private static final long SLOT_ASSIGNMENT_TIMEOUT_MS = 3_000;
 
   /** How long those starts wait for the announcements of members that are up, which a slow disk can delay. */
-  private static final long LONG_START_PATIENCE_MS = 30_000;
+  private static final long ANNOUNCEMENT_TIMEOUT_MS = 30_000;
 
   /** Log output that stalls this long causes a status warning, because it cannot be reported in the log. */
-  private static final long LOG_STALLS_SECONDS = 5;
+  private static final long LOG_STALL_WARNING_SECONDS = 5;
 
   private final WorkflowEngine engine;
   private final boolean resultsDiffer;
@@ -54,17 +54,17 @@ final class EngineReplica implements Replica {
   private volatile long firstStartNanos;
 
   /** Whether workflow starts are no longer delayed. */
-  private volatile boolean begun;
+  private volatile boolean startsAdmitted;
 
   /** When a start was first delayed by the initial slot assignment. */
-  private volatile long sharingNanos;
+  private volatile long slotWaitStartNanos;
   private final Group group;
   private final Members members;
   private final MemberChanges changes;
   private final Identity identity;
-  private final DiskWatch disk;
-  private final ClockWatch clock;
-  private final CertificateWatch certificates;
+  private final DiskSpaceMonitor disk;
+  private final ClockSkewMonitor clock;
+  private final CertificateMonitor certificates;
   private final NettyTransport transport;
   private final @Nullable String console;
   private final List<String> labels;
@@ -83,15 +83,15 @@ final class EngineReplica implements Replica {
       Members members,
       MemberChanges changes,
       Identity identity,
-      DiskWatch disk,
-      ClockWatch clock,
-      CertificateWatch certificates,
+      DiskSpaceMonitor disk,
+      ClockSkewMonitor clock,
+      CertificateMonitor certificates,
       NettyTransport transport,
       @Nullable String console,
       Set<String> labels,
       Executor workers) {
     this.engine = engine;
-    resultsDiffer = engine.views().resultsDiffer();
+    resultsDiffer = engine.views().needsResultConversion();
     this.group = group;
     this.members = members;
     this.changes = changes;
@@ -119,11 +119,11 @@ final class EngineReplica implements Replica {
       // Another node may have created the schedule and acknowledged it before this node has applied it.
       return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
     }
-    RefusedException early = begins(command) ? tooEarly() : null;
+    RefusedException early = canStartRuns(command) ? checkBootstrapComplete() : null;
     return early == null ? engine.requests().execute(command) : CompletableFuture.failedFuture(early);
   }
 
-  private static boolean begins(Request.Command command) {
+  private static boolean canStartRuns(Request.Command command) {
     return command instanceof Request.Start
         || command instanceof Request.StartAgain
         || command instanceof Request.CreateSchedule
@@ -141,13 +141,13 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public boolean looksUpDestination(Request.Command command) {
+  public boolean needsDiskToRoute(Request.Command command) {
     return command.isForOwner() && !engine.ownership().owners().types().isEmpty();
   }
 
   @Override
-  public @Nullable String nobodyFor(Request.Command command) {
-    return engine.requests().nobodyFor(command);
+  public @Nullable String noDestinationReason(Request.Command command) {
+    return engine.requests().noOwnerReason(command);
   }
 
   @Override
@@ -162,7 +162,7 @@ final class EngineReplica implements Replica {
 
   private long owner(int slot) {
     Ownership ownership = engine.ownership();
-    Holder owner = ownership.owners().holder(slot);
+    Holder owner = ownership.owners().owner(slot);
     if (owner == null) {
       return role().leader();
     }
@@ -182,19 +182,19 @@ final class EngineReplica implements Replica {
    *
    * @return a retryable rejection, or null if runs may start
    */
-  private @Nullable RefusedException tooEarly() {
-    if (begun || !engine.views().mayRaiseFormat()) {
-      return begun ? null : sharingOut();
+  private @Nullable RefusedException checkBootstrapComplete() {
+    if (startsAdmitted || !engine.views().mayRaiseFormat()) {
+      return startsAdmitted ? null : checkSlotsAssigned();
     }
     long now = System.nanoTime();
     if (firstStartNanos == 0) {
       firstStartNanos = now;
     }
-    boolean allUp = engine.views().silentMembers().stream().allMatch(this::isUp);
+    boolean allUp = engine.views().unannouncedMembers().stream().allMatch(this::isUp);
     long waitedMs = TimeUnit.NANOSECONDS.toMillis(now - firstStartNanos);
-    boolean enough = !allUp && waitedMs > START_PATIENCE_MS;
-    if (waitedMs > LONG_START_PATIENCE_MS || enough && !engine.foundWithoutSilentMembers()) {
-      begun = true;
+    boolean enough = !allUp && waitedMs > DOWN_MEMBER_TIMEOUT_MS;
+    if (waitedMs > ANNOUNCEMENT_TIMEOUT_MS || enough && !engine.raiseFormatIfNew()) {
+      startsAdmitted = true;
       return null;
     }
     return new RefusedException(
@@ -205,16 +205,16 @@ final class EngineReplica implements Replica {
    * Delays the first starts until each node has its share of the slots. Otherwise the leader would own an initial
    * burst.
    */
-  private @Nullable RefusedException sharingOut() {
-    if (!engine.isSharingOut()) {
+  private @Nullable RefusedException checkSlotsAssigned() {
+    if (!engine.isInitialAssignmentPending()) {
       return null;
     }
     long now = System.nanoTime();
-    if (sharingNanos == 0) {
-      sharingNanos = now;
+    if (slotWaitStartNanos == 0) {
+      slotWaitStartNanos = now;
     }
-    if (now - sharingNanos > TimeUnit.MILLISECONDS.toNanos(SHARING_PATIENCE_MS)) {
-      begun = true;
+    if (now - slotWaitStartNanos > TimeUnit.MILLISECONDS.toNanos(SLOT_ASSIGNMENT_TIMEOUT_MS)) {
+      startsAdmitted = true;
       return null;
     }
     return new RefusedException(RefusedException.Code.UNAVAILABLE, "the cluster is new, and its slots are still being assigned to the nodes; try again");
@@ -250,8 +250,8 @@ final class EngineReplica implements Replica {
     if (!resultsDiffer || !(wait instanceof Request.AwaitEnd await)) {
       return engine.waits().await(wait);
     }
-    CompletableFuture<RunEnd> end = engine.waits().end(await.workflowId(), await.run());
-    CompletableFuture<Answer> readable = end.thenApplyAsync(found -> engine.views().forClients(found).answer(), workers);
+    CompletableFuture<RunEnd> end = engine.waits().awaitEnd(await.workflowId(), await.run());
+    CompletableFuture<Answer> readable = end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
     // An abandoned wait is removed from the engine.
     Futures.whenEnded(readable, () -> end.cancel(false));
     return readable;
@@ -264,7 +264,7 @@ final class EngineReplica implements Replica {
         new ReadListener() {
           @Override
           public void confirmed(long index) {
-            CompletableFuture<@Nullable Void> applied = engine.waits().index(index);
+            CompletableFuture<@Nullable Void> applied = engine.waits().awaitIndex(index);
             Futures.whenDone(applied, barrier::complete, barrier::completeExceptionally);
             // A read that has timed out stops waiting for the index.
             Futures.whenEnded(barrier, () -> applied.cancel(false));
@@ -280,10 +280,10 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public CompletableFuture<@Nullable Void> ownBarrier() {
+  public CompletableFuture<@Nullable Void> localBarrier() {
     CompletableFuture<Status> raft = new CompletableFuture<>();
     group.status(raft::complete);
-    return raft.thenCompose(status -> engine.waits().index(status.commit()));
+    return raft.thenCompose(status -> engine.waits().awaitIndex(status.commit()));
   }
 
   @Override
@@ -296,13 +296,13 @@ final class EngineReplica implements Replica {
     String id = asked.workflowId();
     return switch (asked.decision(members.self().name())) {
       case NONE -> asked.threads() ? engine.views().replicaWithThreads(id) : engine.views().replica(id);
-      case RETRY -> engine.views().decide(id, true);
-      case SKIP -> engine.views().decide(id, false);
+      case RETRY -> engine.views().resolveBlocked(id, true);
+      case SKIP -> engine.views().resolveBlocked(id, false);
     };
   }
 
   @Override
-  public SnapshotView view() {
+  public SnapshotView openSnapshotView() {
     return engine.backupView();
   }
 
@@ -341,7 +341,7 @@ final class EngineReplica implements Replica {
         engineStatus.endedRuns(),
         disk.condition().freeDiskBytes(),
         warnings(),
-        clock.aheadMs(),
+        clock.skewMs(),
         engineStatus.blockedRuns(),
         console,
         engineStatus.share(),
@@ -352,14 +352,14 @@ final class EngineReplica implements Replica {
   /** Returns all current warnings about this node for operators. */
   List<String> warnings() {
     List<String> problems = engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
-    return Stream.of(problems, disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), log())
+    return Stream.of(problems, disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), logStallWarnings())
         .flatMap(List::stream)
         .toList();
   }
 
-  private static List<String> log() {
+  private static List<String> logStallWarnings() {
     long seconds = QueuedLog.stalledSeconds();
-    return seconds < LOG_STALLS_SECONDS
+    return seconds < LOG_STALL_WARNING_SECONDS
         ? List.of()
         : List.of(
             "its log has taken no line for " + seconds + " s, and " + QueuedLog.dropped()

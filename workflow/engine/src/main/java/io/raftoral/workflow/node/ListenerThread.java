@@ -16,10 +16,10 @@ import org.slf4j.Logger;
  */
 final class ListenerThread implements NodeListener, AutoCloseable {
   /** The limit on undelivered events. Beyond it the listener is assumed to hang, and events are dropped. */
-  static final int MAX_WAITING = 10_000;
+  static final int MAX_QUEUED_EVENTS = 10_000;
 
   /** How long a stopping node waits for its listener. */
-  private static final long LAST_EVENTS_MS = 1_000;
+  private static final long SHUTDOWN_TIMEOUT_MS = 1_000;
 
   private static final Logger log = QueuedLog.of(ListenerThread.class);
 
@@ -27,58 +27,58 @@ final class ListenerThread implements NodeListener, AutoCloseable {
   private final Workers thread;
 
   /** The thread that is currently calling the listener. */
-  private volatile @Nullable Thread calling;
+  private volatile @Nullable Thread callingThread;
 
   ListenerThread(String node, NodeListener listener) {
     this.listener = listener;
-    thread = Workers.occasional(MAX_WAITING, Thread.ofPlatform().daemon().name(node + "-listener").factory());
+    thread = Workers.occasional(MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(node + "-listener").factory());
   }
 
   @Override
   public void activated(String node, long term) {
-    later(() -> listener.activated(node, term));
+    enqueue(() -> listener.activated(node, term));
   }
 
   @Override
   public void deactivated(String node, long term) {
-    later(() -> listener.deactivated(node, term));
+    enqueue(() -> listener.deactivated(node, term));
   }
 
   @Override
   public void checkpointApplied(String node, String workflowId, long position, long term) {
-    safely(() -> listener.checkpointApplied(node, workflowId, position, term));
+    callSafely(() -> listener.checkpointApplied(node, workflowId, position, term));
   }
 
   @Override
   public void runBlocked(String node, String workflowId, RunProblem problem) {
-    later(() -> listener.runBlocked(node, workflowId, problem));
+    enqueue(() -> listener.runBlocked(node, workflowId, problem));
   }
 
   @Override
   public void runStuck(String node, String workflowId, RunProblem problem) {
-    later(() -> listener.runStuck(node, workflowId, problem));
+    enqueue(() -> listener.runStuck(node, workflowId, problem));
   }
 
   @Override
   public void removed(String node) {
-    later(() -> listener.removed(node));
+    enqueue(() -> listener.removed(node));
   }
 
   @Override
   public void failed(String node, Throwable cause) {
-    later(() -> listener.failed(node, cause));
+    enqueue(() -> listener.failed(node, cause));
   }
 
-  private void later(Runnable call) {
+  private void enqueue(Runnable call) {
     if (listener.equals(NONE)) {
       return;
     }
     try {
       thread.execute(
           () -> {
-            calling = Thread.currentThread();
-            safely(call);
-            calling = null;
+            callingThread = Thread.currentThread();
+            callSafely(call);
+            callingThread = null;
           });
     } catch (RejectedExecutionException e) {
       if (!thread.isShutdown()) {
@@ -87,7 +87,7 @@ final class ListenerThread implements NodeListener, AutoCloseable {
     }
   }
 
-  private void safely(Runnable call) {
+  private void callSafely(Runnable call) {
     try {
       call.run();
     } catch (RuntimeException e) {
@@ -95,11 +95,11 @@ final class ListenerThread implements NodeListener, AutoCloseable {
     }
   }
 
-  /** Delivers the remaining events, waiting at most {@link #LAST_EVENTS_MS}. */
+  /** Delivers the remaining events, waiting at most {@link #SHUTDOWN_TIMEOUT_MS}. */
   @Override
   public void close() {
     thread.shutdown();
-    awaitEnd();
+    awaitTermination();
   }
 
   /** Discards the remaining events and closes. */
@@ -108,13 +108,13 @@ final class ListenerThread implements NodeListener, AutoCloseable {
     close();
   }
 
-  private void awaitEnd() {
-    if (Thread.currentThread().equals(calling)) {
+  private void awaitTermination() {
+    if (Thread.currentThread().equals(callingThread)) {
       // The listener itself is stopping the node, so it must not wait for its own thread.
       return;
     }
     try {
-      if (!thread.awaitTermination(LAST_EVENTS_MS, TimeUnit.MILLISECONDS)) {
+      if (!thread.awaitTermination(SHUTDOWN_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
         log.warn("Listener {} has not returned; the node stops without waiting for it", listener.getClass().getName());
       }
     } catch (InterruptedException e) {

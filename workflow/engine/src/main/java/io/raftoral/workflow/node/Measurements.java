@@ -24,11 +24,11 @@ import java.util.stream.Stream;
  * @param leaderChanges how many leader changes this node has observed
  * @param snapshotsInstalled how many received snapshots have replaced this node's state
  * @param proposalMicros the latency from proposing a command until it is applied, both on this node
- * @param refusedStarts how many starts by this node's clients were rejected, by {@linkplain #refusals cause}
+ * @param refusedStarts how many starts by this node's clients were rejected, by {@linkplain #refusalCauses cause}
  * @param condition the free disk space
- * @param clockOffSeconds how far this node's wall clock is ahead of the voters' median; NaN if unknown
+ * @param clockSkewSeconds how far this node's wall clock is ahead of the voters' median; NaN if unknown
  * @param timeAheadSeconds how far workflow time is ahead of real time
- * @param certificateSeconds the remaining validity of this node's certificate; NaN if it has none
+ * @param certificateRemainingSeconds the remaining validity of this node's certificate; NaN if it has none
  * @param queues the queues by name
  * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
@@ -48,18 +48,18 @@ public record Measurements(
     LogStats.Histogram proposalMicros,
     SortedMap<String, Long> refusedStarts,
     NodeCondition condition,
-    double clockOffSeconds,
+    double clockSkewSeconds,
     double timeAheadSeconds,
-    double certificateSeconds,
+    double certificateRemainingSeconds,
     Map<String, QueueDescription> queues,
     int warnings,
     List<HealthChecks.CheckResult> healthChecks) {
   /** Returns the tag values of all rejection causes. */
-  public static List<String> refusals() {
-    return Stream.of(Refusal.values()).map(Measurements::cause).toList();
+  public static List<String> refusalCauses() {
+    return Stream.of(Refusal.values()).map(Measurements::causeTag).toList();
   }
 
-  static String cause(Refusal refusal) {
+  static String causeTag(Refusal refusal) {
     return refusal.name().toLowerCase(Locale.ROOT);
   }
 }

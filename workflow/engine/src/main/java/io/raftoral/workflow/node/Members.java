@@ -52,11 +52,11 @@ final class Members extends MemberTable {
    * only from the node that they name, and divergence reports only from members. Otherwise a client could make the
    * cluster wait for a workflow type that no node lacks, or write to any journal.
    */
-  boolean mayAsk(CertificateIdentity asker, Request request) {
+  boolean isAuthorized(CertificateIdentity caller, Request request) {
     return switch (request) {
-      case Request.Announce said -> isMember(asker, nameOf(said.node()));
-      case Request.OfOwner asked -> isMember(asker, nameOf(asked.holder().node()));
-      case Request.Diverged _ -> isMember(asker, asker.name());
+      case Request.Announce announcement -> isMember(caller, nameOf(announcement.node()));
+      case Request.OfOwner ownerRequest -> isMember(caller, nameOf(ownerRequest.holder().node()));
+      case Request.Diverged _ -> isMember(caller, caller.name());
       default -> true;
     };
   }
@@ -80,7 +80,7 @@ final class Members extends MemberTable {
    * fails. A command takes it when the caller retries, because the caller has to know that the first attempt may have
    * been executed.
    */
-  CompletableFuture<Answer> ask(long node, Request request, long timeoutMs) {
+  CompletableFuture<Answer> request(long node, Request request, long timeoutMs) {
     if (reachability.isUnreachable(node) && canRelay(node, request)) {
       return relay(node, request, timeoutMs);
     }

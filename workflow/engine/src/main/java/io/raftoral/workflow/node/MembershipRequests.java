@@ -107,7 +107,7 @@ record MembershipRequests(
   @Override
   public CompletableFuture<Roster> fetchRoster(long member, long timeoutMs) {
     return members
-        .ask(member, new Request.AskMembers(false), timeoutMs)
+        .request(member, new Request.AskMembers(false), timeoutMs)
         .thenApply(answer -> answer instanceof Answer.Members known ? known.roster() : Roster.NONE);
   }
 

@@ -21,7 +21,7 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
   /** Reports the disk space available for a node's data. */
   interface DiskSpace {
     /** Reads the current free and total space. */
-    Room room() throws IOException;
+    DiskUsage usage() throws IOException;
 
     /**
      * Monitors the file systems of the log and the state, usually the same one, and reports the one with less free
@@ -31,11 +31,11 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
       List<FileStore> stores =
           List.of(Files.getFileStore(directory.logPath()), Files.getFileStore(directory.statePath()));
       return () -> {
-        Room least = new Room(Long.MAX_VALUE, Long.MAX_VALUE);
+        DiskUsage least = new DiskUsage(Long.MAX_VALUE, Long.MAX_VALUE);
         for (FileStore store : stores) {
           long freeBytes = store.getUsableSpace();
           if (freeBytes < least.freeBytes()) {
-            least = new Room(freeBytes, store.getTotalSpace());
+            least = new DiskUsage(freeBytes, store.getTotalSpace());
           }
         }
         return least;
@@ -49,5 +49,5 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
    * @param freeBytes the space that this process can still use
    * @param totalBytes the size of the file system
    */
-  record Room(long freeBytes, long totalBytes) {}
+  record DiskUsage(long freeBytes, long totalBytes) {}
 }

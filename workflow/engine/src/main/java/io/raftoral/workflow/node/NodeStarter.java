@@ -21,7 +21,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateImage;
-import io.raftoral.workflow.engine.state.store.StateImage.Founding;
+import io.raftoral.workflow.engine.state.store.StateImage.NewCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -61,10 +61,10 @@ public final class NodeStarter implements NodeProvider {
     Identity owner = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(owner.initialMembers().values()));
-    HardState beginning = new HardState(backup.term() + Founding.GAP, Message.NOBODY, backup.index());
+    HardState initialState = new HardState(backup.term() + NewCluster.FENCING_TOKEN_GAP, Message.NOBODY, backup.index());
     String clusterId = backup.cluster().equals(owner.cluster()) ? null : clusterId(backup, owner.cluster());
-    Founding founding = new Founding(members, clusterId);
-    fill(node.dataDir(), owner.withOrigin(backup.id()), file, backup, founding, beginning);
+    NewCluster founding = new NewCluster(members, clusterId);
+    restoreDirectory(node.dataDir(), owner.withOrigin(backup.id()), file, backup, founding, initialState);
     return backup;
   }
 
@@ -87,8 +87,8 @@ public final class NodeStarter implements NodeProvider {
           "backup " + file + " is of cluster '" + backup.cluster() + "', not of '" + owner.cluster()
               + "': a node can only rejoin the cluster that it belonged to");
     }
-    HardState forgetful = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
-    fill(node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, forgetful);
+    HardState amnesic = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
+    restoreDirectory(node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, amnesic);
     return backup;
   }
 
@@ -97,28 +97,28 @@ public final class NodeStarter implements NodeProvider {
     return new Identity(node.cluster(), node.node(), id, node.members());
   }
 
-  private static void fill(
-      Path directory, Identity owner, Path file, Backup backup, @Nullable Founding founding, HardState hardState) {
+  private static void restoreDirectory(
+      Path directory, Identity owner, Path file, Backup backup, @Nullable NewCluster founding, HardState hardState) {
     try {
       DataDirectory.fill(
           directory,
           owner,
           data -> {
-            SnapshotMetadata applied = fillState(data, file, backup, founding);
-            fillLog(data, hardState, applied);
+            SnapshotMetadata applied = restoreState(data, file, backup, founding);
+            initializeLog(data, hardState, applied);
           });
     } catch (StorageException e) {
       throw new ConfigurationException("backup " + file + " was not restored: " + e.getMessage(), e);
     }
   }
 
-  private static void fillLog(DataDirectory data, HardState hardState, SnapshotMetadata metadata) {
+  private static void initializeLog(DataDirectory data, HardState hardState, SnapshotMetadata metadata) {
     DiskLogStore store = DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS);
     try {
-      store.open(NodeParts.GROUP);
+      store.open(NodeComponents.GROUP);
       CompletableFuture<Boolean> written = new CompletableFuture<>();
       store.write(
-          List.of(new LogWrite(NodeParts.GROUP, hardState, metadata, List.of(), true)),
+          List.of(new LogWrite(NodeComponents.GROUP, hardState, metadata, List.of(), true)),
           new LogStore.Completion() {
             @Override
             public void written() {
@@ -138,12 +138,12 @@ public final class NodeStarter implements NodeProvider {
     }
   }
 
-  private static SnapshotMetadata fillState(
-      DataDirectory data, Path file, Backup backup, @Nullable Founding founding) {
+  private static SnapshotMetadata restoreState(
+      DataDirectory data, Path file, Backup backup, @Nullable NewCluster founding) {
     RocksStateStore store = RocksStateStore.open(data.statePath());
-    try (StateImage.Staging staging = new StateImage.Staging(new KeyLayout(NodeParts.GROUP), store, founding)) {
+    try (StateImage.Staging staging = new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, founding)) {
       BackupFile.read(file, staging::add);
-      SnapshotMetadata applied = staging.found();
+      SnapshotMetadata applied = staging.stagedMetadata();
       if (applied.index() != backup.index() || applied.term() != backup.indexTerm()) {
         throw new ConfigurationException(
             "backup " + file + " claims to be at index " + backup.index() + ", but its state is at " + applied);

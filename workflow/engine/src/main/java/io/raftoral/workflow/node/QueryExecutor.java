@@ -193,7 +193,7 @@ final class QueryExecutor implements AutoCloseable {
         call.startedNanos = System.nanoTime();
         code = Objects.requireNonNull(call.code);
       }
-      timers.later(Math.max(MIN_RUN_MS, call.deadline.leftMs()), call.finished, () -> expire(call));
+      timers.schedule(Math.max(MIN_RUN_MS, call.deadline.leftMs()), call.finished, () -> expire(call));
       result = code.get();
     } catch (RuntimeException | Error e) {
       result = RequestThreads.refusal(e);
@@ -238,7 +238,7 @@ final class QueryExecutor implements AutoCloseable {
     }
     call.answer.complete(timeout);
     LOG.warn("On node {}, {} timed out at {} and was interrupted", node, call, ThreadStacks.location(stack));
-    timers.later(INTERRUPT_GRACE_MS, call.finished, () -> markStuck(call));
+    timers.schedule(INTERRUPT_GRACE_MS, call.finished, () -> markStuck(call));
   }
 
   /** The call has ignored its interrupt, so the calls that wait for its thread fail. */

@@ -21,63 +21,63 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadRequests {
   /** The delay before retrying a page of runs that this node cannot determine yet. */
-  private static final long AGAIN_MS = 5;
+  private static final long PAGE_RETRY_MS = 5;
 
   private static final String NOT_CONFIRMED = "no leader confirmed the read in time";
 
   private final Replica replica;
   private final Members members;
   private final RequestThreads threads;
-  private final OtherNodes others;
-  private final Backups backups;
+  private final ClusterReads clusterReads;
+  private final BackupServer backups;
 
   ReadRequests(Replica replica, Members members, RequestThreads threads) {
     this.replica = replica;
     this.members = members;
     this.threads = threads;
-    others = new OtherNodes(replica, members, threads.workers());
-    backups = new Backups(replica, members, threads);
+    clusterReads = new ClusterReads(replica, members, threads.workers());
+    backups = new BackupServer(replica, members, threads);
   }
 
   /** Serves the request and completes its response by the deadline. */
-  void answer(RequestServer.Pending asked) {
-    switch (asked.request()) {
-      case Request.Query query -> query(query, asked);
-      case Request.Read read -> read(asked, () -> own(read, asked));
-      case Request.Wait wait -> await(wait, asked);
+  void serve(RequestServer.PendingRequest pending) {
+    switch (pending.request()) {
+      case Request.Query query -> query(query, pending);
+      case Request.Read read -> read(pending, () -> readLocally(read, pending));
+      case Request.Wait wait -> await(wait, pending);
       case Request.Replicas replicas -> {
-        atDeadline(asked, "timed out while querying the other nodes");
-        threads.work(asked.answer(), () -> replicas(replicas, asked));
+        failAtDeadline(pending, "timed out while querying the other nodes");
+        threads.submit(pending.answer(), () -> replicas(replicas, pending));
       }
-      case Request.TakeBackup backup -> backup(backup, asked);
+      case Request.TakeBackup backup -> backup(backup, pending);
       case Request.AskCluster ask -> {
-        settle(others.statuses(ask.brief(), asked.deadline()), asked, Answer.Cluster::new);
-        atDeadline(asked, "timed out while querying the other nodes");
+        respondWhenDone(clusterReads.clusterStatus(ask.brief(), pending.deadline()), pending, Answer.Cluster::new);
+        failAtDeadline(pending, "timed out while querying the other nodes");
       }
       case Request.AskMembers ask -> {
         if (ask.newest()) {
-          read(asked, replica::members);
+          read(pending, replica::members);
         } else {
-          asked.answer().complete(replica.members());
+          pending.answer().complete(replica.members());
         }
       }
       case Request.AskNode ask -> {
-        settle(others.own(ask.brief()), asked, Answer.Node::new);
-        atDeadline(asked, "the state's digest took too long");
+        respondWhenDone(clusterReads.localStatus(ask.brief()), pending, Answer.Node::new);
+        failAtDeadline(pending, "the state's digest took too long");
       }
       case Request.Command _, Request.Strict _, Request.OfOwner _ ->
-          throw new IllegalArgumentException(asked.request() + " is not a read-only request");
+          throw new IllegalArgumentException(pending.request() + " is not a read-only request");
     }
   }
 
   /** A query runs application code, so it gets a thread of the {@link QueryExecutor}. */
-  private void query(Request.Query query, RequestServer.Pending asked) {
-    QueryExecutor.QueryCall call = threads.queries().new QueryCall(query, asked.deadline(), asked.answer());
-    threads.atDeadline(asked.deadline(), asked.answer(), () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> late(NOT_CONFIRMED)));
+  private void query(Request.Query query, RequestServer.PendingRequest pending) {
+    QueryExecutor.QueryCall call = threads.queries().new QueryCall(query, pending.deadline(), pending.answer());
+    threads.completeAtDeadline(pending.deadline(), pending.answer(), () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
     afterBarrier(
-        asked,
+        pending,
         () -> {
-          if (asked.forwarded() || !others.answers(query, asked)) {
+          if (pending.forwarded() || !clusterReads.forwardIfCodeMissing(query, pending)) {
             call.submit(replica.workflowType(query.workflowId()), () -> replica.read(query));
           }
           return null;
@@ -85,51 +85,51 @@ final class ReadRequests {
         0);
   }
 
-  private void backup(Request.TakeBackup backup, RequestServer.Pending asked) {
+  private void backup(Request.TakeBackup backup, RequestServer.PendingRequest pending) {
     if (backup.view().isEmpty()) {
       if (backup.stale()) {
         // A node that has just started may still have much of its log to apply.
-        atDeadline(asked, "the node has not applied its log in time");
+        failAtDeadline(pending, "the node has not applied its log in time");
         Futures.whenDone(
-            replica.ownBarrier(),
-            applied -> threads.work(asked.answer(), backups::begin),
-            asked.answer()::completeExceptionally);
+            replica.localBarrier(),
+            applied -> threads.submit(pending.answer(), backups::openBackup),
+            pending.answer()::completeExceptionally);
       } else {
-        read(asked, backups::begin);
+        read(pending, backups::openBackup);
       }
       return;
     }
-    atDeadline(asked, "a part of a backup was not read in time");
-    ClusterMember holder = backups.elsewhere(backup.view());
-    if (holder == null || asked.forwarded()) {
-      threads.work(asked.answer(), () -> backups.read(backup));
+    failAtDeadline(pending, "a part of a backup was not read in time");
+    ClusterMember holder = backups.remoteHolder(backup.view());
+    if (holder == null || pending.forwarded()) {
+      threads.submit(pending.answer(), () -> backups.readNextPart(backup));
     } else {
-      settle(backups.ask(holder, backup, asked.deadline()), asked, Function.identity());
+      respondWhenDone(backups.forward(holder, backup, pending.deadline()), pending, Function.identity());
     }
   }
 
-  private @Nullable Answer replicas(Request.Replicas question, RequestServer.Pending asked) {
-    RunReplica own = replica.replica(question);
-    if (asked.forwarded()) {
+  private @Nullable Answer replicas(Request.Replicas request, RequestServer.PendingRequest pending) {
+    RunReplica own = replica.replica(request);
+    if (pending.forwarded()) {
       return new Answer.Replicas(List.of(own));
     }
-    settle(
-        others.replicas(question, own, asked.deadline()),
-        asked,
+    respondWhenDone(
+        clusterReads.replicas(request, own, pending.deadline()),
+        pending,
         all ->
             all.stream().anyMatch(one -> one.state() != RunReplica.State.UNKNOWN && one.state() != RunReplica.State.UNREACHABLE)
                 ? new Answer.Replicas(all)
-                : Answer.unknown(question.workflowId()));
+                : Answer.unknown(request.workflowId()));
     return null;
   }
 
-  private void await(Request.Wait wait, RequestServer.Pending asked) {
-    CompletableFuture<Answer> answer = asked.answer();
-    threads.atDeadline(asked.deadline(), answer, Answer.StillRunning::new);
+  private void await(Request.Wait wait, RequestServer.PendingRequest pending) {
+    CompletableFuture<Answer> answer = pending.answer();
+    threads.completeAtDeadline(pending.deadline(), answer, Answer.StillRunning::new);
     Runnable waiting =
         () -> {
           CompletableFuture<Answer> event = replica.await(wait);
-          settle(event, asked, Function.identity());
+          respondWhenDone(event, pending, Function.identity());
           Futures.whenEnded(answer, () -> event.cancel(false));
         };
     // A wait for an ID that was never started fails immediately.
@@ -139,13 +139,13 @@ final class ReadRequests {
                 ? Answer.unknown(end.workflowId())
                 : null;
     if (wait instanceof Request.AwaitEnd end && end.run() != Request.AwaitEnd.ANY) {
-      threads.work(
+      threads.submit(
           answer,
           () -> {
             waiting.run();
             if (unknown.get() != null) {
               // This node may not have applied the start yet, so check again after a read barrier.
-              afterBarrier(asked, unknown, 0);
+              afterBarrier(pending, unknown, 0);
             }
             return null;
           });
@@ -154,7 +154,7 @@ final class ReadRequests {
     // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return the previous result.
     AtomicBoolean begun = new AtomicBoolean();
     afterBarrier(
-        asked,
+        pending,
         () -> {
           begun.set(true);
           waiting.run();
@@ -163,12 +163,12 @@ final class ReadRequests {
         0);
     if (wait instanceof Request.AwaitEnd) {
       // If no leader confirms the barrier in half of the time, the local state is the best available.
-      threads.later(
-          asked.deadline().leftMs() / 2,
+      threads.schedule(
+          pending.deadline().leftMs() / 2,
           answer,
           () -> {
             if (!begun.get()) {
-              threads.work(
+              threads.submit(
                   answer,
                   () -> {
                     waiting.run();
@@ -183,55 +183,55 @@ final class ReadRequests {
    * Reads the local state. Returns null if the response comes later: from another node, or from a retry because the
    * matching runs are not known yet.
    */
-  private @Nullable Answer own(Request.Read read, RequestServer.Pending asked) {
+  private @Nullable Answer readLocally(Request.Read read, RequestServer.PendingRequest pending) {
     try {
       Answer own = replica.read(read);
-      return asked.forwarded() ? own : others.better(read, own, asked);
+      return pending.forwarded() ? own : clusterReads.forwardIfBetterInformed(read, own, pending);
     } catch (RefusedException later) {
       boolean goesThroughRuns = read instanceof Request.ListRuns || read instanceof Request.Search;
       if (!goesThroughRuns || later.code() != RefusedException.Code.UNAVAILABLE) {
         throw later;
       }
-      threads.later(AGAIN_MS, asked.answer(), () -> threads.work(asked.answer(), () -> own(read, asked)));
+      threads.schedule(PAGE_RETRY_MS, pending.answer(), () -> threads.submit(pending.answer(), () -> readLocally(read, pending)));
       return null;
     }
   }
 
-  private void read(RequestServer.Pending asked, Supplier<@Nullable Answer> reading) {
-    atDeadline(asked, NOT_CONFIRMED);
-    afterBarrier(asked, reading, 0);
+  private void read(RequestServer.PendingRequest pending, Supplier<@Nullable Answer> reading) {
+    failAtDeadline(pending, NOT_CONFIRMED);
+    afterBarrier(pending, reading, 0);
   }
 
   /**
    * Runs {@code reading} after a read barrier and responds with its result, unless that is null.
    *
-   * @param pauses the number of failed barriers so far
+   * @param retries the number of failed barriers so far
    */
-  private void afterBarrier(RequestServer.Pending asked, Supplier<@Nullable Answer> reading, int pauses) {
-    if (asked.answer().isDone()) {
+  private void afterBarrier(RequestServer.PendingRequest pending, Supplier<@Nullable Answer> reading, int retries) {
+    if (pending.answer().isDone()) {
       return;
     }
     CompletableFuture<@Nullable Void> barrier = replica.readBarrier();
-    Futures.whenEnded(asked.answer(), () -> barrier.cancel(false));
+    Futures.whenEnded(pending.answer(), () -> barrier.cancel(false));
     Futures.whenDone(
         barrier,
-        confirmed -> threads.work(asked.answer(), reading),
-        failure -> threads.later(asked.deadline().pauseLeftMs(pauses), () -> afterBarrier(asked, reading, pauses + 1)));
+        confirmed -> threads.submit(pending.answer(), reading),
+        failure -> threads.schedule(pending.deadline().pauseLeftMs(retries), () -> afterBarrier(pending, reading, retries + 1)));
   }
 
-  private void atDeadline(RequestServer.Pending asked, String why) {
-    threads.atDeadline(asked.deadline(), asked.answer(), () -> late(why));
+  private void failAtDeadline(RequestServer.PendingRequest pending, String why) {
+    threads.completeAtDeadline(pending.deadline(), pending.answer(), () -> timeoutResponse(why));
   }
 
-  private Answer late(String why) {
+  private Answer timeoutResponse(String why) {
     return new Answer.Refused(Refusal.NO_LEADER, members.self().name() + ": " + why);
   }
 
-  private static <T> void settle(CompletableFuture<T> future, RequestServer.Pending asked, Function<T, Answer> view) {
+  private static <T> void respondWhenDone(CompletableFuture<T> future, RequestServer.PendingRequest pending, Function<T, Answer> view) {
     Futures.whenDone(
         future,
-        value -> asked.answer().complete(view.apply(value)),
-        failure -> asked.answer().complete(RequestThreads.refusal(failure)));
+        value -> pending.answer().complete(view.apply(value)),
+        failure -> pending.answer().complete(RequestThreads.refusal(failure)));
   }
 
   /** Releases the open backups when the node stops. */

@@ -36,13 +36,13 @@ interface Replica {
     return command.isForOwner() ? owner(command.workflowId()) : role().leader();
   }
 
-  /** Whether {@link #destination} and {@link #nobodyFor} read the disk for a command. */
-  default boolean looksUpDestination(Request.Command command) {
+  /** Whether {@link #destination} and {@link #noDestinationReason} read the disk for a command. */
+  default boolean needsDiskToRoute(Request.Command command) {
     return false;
   }
 
   /** Explains why a command has no {@link #destination}; null if there is no specific reason. */
-  default @Nullable String nobodyFor(Request.Command command) {
+  default @Nullable String noDestinationReason(Request.Command command) {
     return null;
   }
 
@@ -75,7 +75,7 @@ interface Replica {
   CompletableFuture<@Nullable Void> readBarrier();
 
   /** Completes when this node has applied its log up to its own commit index, without contacting the leader. */
-  CompletableFuture<@Nullable Void> ownBarrier();
+  CompletableFuture<@Nullable Void> localBarrier();
 
   /** Whether the locally applied state has a run with this ID. Reads the disk. */
   boolean exists(String id, long run);
@@ -86,7 +86,7 @@ interface Replica {
   RunReplica replica(Request.Replicas asked);
 
   /** Opens a point-in-time view of the locally applied state. */
-  SnapshotView view();
+  SnapshotView openSnapshotView();
 
   /** The cluster's random ID; empty if this node does not know it yet. */
   default String clusterId() {

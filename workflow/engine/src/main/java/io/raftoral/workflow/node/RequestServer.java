@@ -56,7 +56,7 @@ final class RequestServer implements RequestHandler {
   private static final int MAX_CONTROL_REQUESTS = 1_024;
 
   /** The timeout of a command that this node itself sends to the leader. The caller retries after it. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration LEADER_COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long past the deadline an in-process client waits for its response. */
   private static final long GRACE_MS = 1_000;
@@ -77,10 +77,10 @@ final class RequestServer implements RequestHandler {
   private final AtomicInteger controlRequests = new AtomicInteger();
 
   /** Generates the keys of {@link #pending}. */
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong requestSequence = new AtomicLong();
 
   /** The requests in flight, by sequence number. */
-  private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
+  private final Map<Long, PendingRequest> pending = new ConcurrentHashMap<>();
 
   /**
    * A request in flight.
@@ -88,10 +88,10 @@ final class RequestServer implements RequestHandler {
    * @param forwarded whether another node forwarded it, in which case it is not forwarded again
    * @param answer completes by the deadline
    */
-  record Pending(Request request, boolean forwarded, Deadline deadline, CompletableFuture<Answer> answer) {}
+  record PendingRequest(Request request, boolean forwarded, Deadline deadline, CompletableFuture<Answer> answer) {}
 
   /** Why the server has stopped; null while it is running. */
-  private volatile @Nullable String stopped;
+  private volatile @Nullable String stopReason;
 
   /**
    * Creates a server for {@code replica}.
@@ -109,7 +109,7 @@ final class RequestServer implements RequestHandler {
     this.latencies = latencies;
     members.relayThroughLeader(() -> replica.role().leader());
     reads = new ReadRequests(replica, members, threads);
-    Measurements.refusals().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
+    Measurements.refusalCauses().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
   }
 
   @Override
@@ -122,9 +122,9 @@ final class RequestServer implements RequestHandler {
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }
-    CertificateIdentity asker = reply.asker();
-    if (asker != null && !members.mayAsk(asker, call.request().plain())) {
-      String why = asker + " may not ask this: the request requires the certificate of the member that it comes from";
+    CertificateIdentity caller = reply.asker();
+    if (caller != null && !members.isAuthorized(caller, call.request().plain())) {
+      String why = caller + " may not ask this: the request requires the certificate of the member that it comes from";
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }
@@ -133,7 +133,7 @@ final class RequestServer implements RequestHandler {
     Deadline deadline = Deadline.afterMs(Math.max(1, boundedMs - marginMs));
     Futures.whenDone(
         // The node that relays a request has counted it.
-        call.relayed() ? take(call.request(), false, deadline) : serve(call.request(), call.forwarded(), deadline),
+        call.relayed() ? admit(call.request(), false, deadline) : serve(call.request(), call.forwarded(), deadline),
         answer -> send(reply, answer),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
@@ -146,17 +146,17 @@ final class RequestServer implements RequestHandler {
    */
   CompletableFuture<Answer> serve(Request request, boolean forwarded, Deadline deadline) {
     long beganNanos = System.nanoTime();
-    CompletableFuture<Answer> answer = take(request, forwarded, deadline);
+    CompletableFuture<Answer> answer = admit(request, forwarded, deadline);
     if (!forwarded) {
-      Futures.whenDone(answer, done -> count(request.plain(), done, System.nanoTime() - beganNanos), failure -> {});
+      Futures.whenDone(answer, done -> recordMetrics(request.plain(), done, System.nanoTime() - beganNanos), failure -> {});
     }
     return answer;
   }
 
-  private void count(Request request, Answer answer, long nanos) {
+  private void recordMetrics(Request request, Answer answer, long nanos) {
     latencies.requestEnded(operation(request), outcome(answer), nanos);
     if ((request instanceof Request.Start || request instanceof Request.StartAgain) && answer instanceof Answer.Refused refused) {
-      Objects.requireNonNull(refusedStarts.get(Measurements.cause(refused.refusal()))).increment();
+      Objects.requireNonNull(refusedStarts.get(Measurements.causeTag(refused.refusal()))).increment();
     }
   }
 
@@ -185,50 +185,50 @@ final class RequestServer implements RequestHandler {
 
   private static String outcome(Answer answer) {
     return switch (answer) {
-      case Answer.Refused refused -> Measurements.cause(refused.refusal());
+      case Answer.Refused refused -> Measurements.causeTag(refused.refusal());
       case Answer.Failed _ -> "failed";
       case Answer.StillRunning _ -> "still_running";
       default -> "ok";
     };
   }
 
-  /** Returns how many starts by this node's clients were rejected, by {@linkplain Measurements#refusals cause}. */
+  /** Returns how many starts by this node's clients were rejected, by {@linkplain Measurements#refusalCauses cause}. */
   SortedMap<String, Long> refusedStarts() {
     SortedMap<String, Long> read = new TreeMap<>();
     refusedStarts.forEach((cause, count) -> read.put(cause, count.sum()));
     return read;
   }
 
-  private CompletableFuture<Answer> take(Request request, boolean forwarded, Deadline deadline) {
+  private CompletableFuture<Answer> admit(Request request, boolean forwarded, Deadline deadline) {
     boolean waiting = request instanceof Request.AwaitEnd || request instanceof Request.AwaitUpdate;
     boolean control = Members.isControl(request);
     AtomicInteger count = control ? controlRequests : waiting ? waits : requests;
-    int most = control ? MAX_CONTROL_REQUESTS : waiting ? maxWaits : maxRequests;
-    if (count.incrementAndGet() > most) {
+    int limit = control ? MAX_CONTROL_REQUESTS : waiting ? maxWaits : maxRequests;
+    if (count.incrementAndGet() > limit) {
       count.decrementAndGet();
       return CompletableFuture.completedFuture(
           new Answer.Refused(
               Refusal.OVERLOADED,
-              members.self().name() + " has " + most + (waiting ? " waits for results" : " requests")
+              members.self().name() + " has " + limit + (waiting ? " waits for results" : " requests")
                   + " in flight, which is its limit: try again later"));
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
-    Pending asked = new Pending(request, forwarded, deadline, answer);
-    long number = numbers.incrementAndGet();
-    pending.put(number, asked);
+    PendingRequest call = new PendingRequest(request, forwarded, deadline, answer);
+    long number = requestSequence.incrementAndGet();
+    pending.put(number, call);
     Futures.whenEnded(
         answer,
         () -> {
           pending.remove(number);
           count.decrementAndGet();
         });
-    String reason = stopped;
+    String reason = stopReason;
     if (reason != null) {
       answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, reason));
       return answer;
     }
     try {
-      dispatch(asked);
+      dispatch(call);
     } catch (RuntimeException e) {
       answer.complete(RequestThreads.refusal(e));
     }
@@ -237,9 +237,9 @@ final class RequestServer implements RequestHandler {
 
   /** Stops serving. Pending and later requests fail with {@code reason}. */
   void stop(String reason) {
-    stopped = reason;
+    stopReason = reason;
     reads.stop();
-    for (Pending waiting : pending.values()) {
+    for (PendingRequest waiting : pending.values()) {
       // A command may already be in the log and commit without this node.
       boolean maybeExecuted = waiting.request().plain() instanceof Request.Command;
       waiting
@@ -250,43 +250,43 @@ final class RequestServer implements RequestHandler {
 
   /** Returns why the server has stopped; null while it is running. */
   @Nullable String stopReason() {
-    return stopped;
+    return stopReason;
   }
 
-  private void dispatch(Pending asked) {
-    switch (asked.request()) {
+  private void dispatch(PendingRequest call) {
+    switch (call.request()) {
       case Request.Strict strict ->
-          threads.work(
-              asked.answer(),
+          threads.submit(
+              call.answer(),
               () -> {
                 replica.checkFields(strict.asked());
                 if (strict.asked() instanceof Request.Command command) {
                   // Forwarded unchanged: this node may lack the type, and the destination may be able to check it.
-                  new CommandAttempts(command.strictly(), asked, replica, members, threads).run();
+                  new CommandRouter(command.strictly(), call, replica, members, threads).run();
                 } else {
-                  dispatch(new Pending(strict.asked(), asked.forwarded(), asked.deadline(), asked.answer()));
+                  dispatch(new PendingRequest(strict.asked(), call.forwarded(), call.deadline(), call.answer()));
                 }
                 return null;
               });
-      case Request.Command command -> new CommandAttempts(command, asked, replica, members, threads).run();
+      case Request.Command command -> new CommandRouter(command, call, replica, members, threads).run();
       case Request.OfOwner owner ->
           Futures.whenDone(
               replica.serve(owner),
-              asked.answer()::complete,
-              failure -> asked.answer().complete(RequestThreads.refusal(failure)));
-      default -> reads.answer(asked);
+              call.answer()::complete,
+              failure -> call.answer().complete(RequestThreads.refusal(failure)));
+      default -> reads.serve(call);
     }
   }
 
   /** Sends one of this node's own commands to the current leader. It does not count against the request limits. */
-  CompletableFuture<Answer> tellLeader(Request.Command command) {
-    String reason = stopped;
+  CompletableFuture<Answer> sendToLeader(Request.Command command) {
+    String reason = stopReason;
     if (reason != null) {
       return CompletableFuture.completedFuture(new Answer.Refused(Refusal.UNAVAILABLE, reason));
     }
-    Pending asked = new Pending(command, false, Deadline.after(PATIENCE), new CompletableFuture<>());
-    new CommandAttempts(command, asked, replica, members, threads).run();
-    return asked.answer();
+    PendingRequest call = new PendingRequest(command, false, Deadline.after(LEADER_COMMAND_TIMEOUT), new CompletableFuture<>());
+    new CommandRouter(command, call, replica, members, threads).run();
+    return call.answer();
   }
 
   private void send(Reply reply, Answer answer) {
@@ -303,7 +303,7 @@ final class RequestServer implements RequestHandler {
     return new Requester() {
       @Override
       public Answer ask(Request request, Deadline deadline) {
-        return askHere(request, deadline);
+        return requestInProcess(request, deadline);
       }
 
       @Override
@@ -313,27 +313,27 @@ final class RequestServer implements RequestHandler {
     };
   }
 
-  private Answer askHere(Request request, Deadline deadline) {
-    for (int pauses = 0; ; pauses++) {
+  private Answer requestInProcess(Request request, Deadline deadline) {
+    for (int retries = 0; ; retries++) {
       Answer answer = await(request, serve(request, false, deadline), deadline.leftMs() + GRACE_MS);
       if (!(answer instanceof Answer.Refused refused)) {
         return answer;
       }
-      String reason = stopped;
+      String reason = stopReason;
       if (reason != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN) {
         throw new NodeStoppedException(reason);
       }
       // The server retries internally where that helps, so only its own overload rejections are retried here. An
       // attempt that starts just before the deadline would end with an unknown outcome.
-      long pauseMs = Deadline.pauseMs(pauses);
+      long pauseMs = Deadline.pauseMs(retries);
       if (refused.refusal() != Refusal.OVERLOADED || deadline.leftMs() <= 2 * pauseMs) {
-        throw exception(request, refused);
+        throw toException(request, refused);
       }
       pause(request, pauseMs);
     }
   }
 
-  private static RaftoralException exception(Request request, Answer.Refused refused) {
+  private static RaftoralException toException(Request request, Answer.Refused refused) {
     return request instanceof Request.AwaitEnd await && refused.refusal().retryable()
         ? new RequestOutcomeUnknownException("result of \"" + await.workflowId() + "\": " + refused.message())
         : refused.refusal().toException(refused.message());

@@ -42,7 +42,7 @@ final class RequestThreads implements AutoCloseable {
    * Acquires the timer's lock on behalf of virtual threads. The request limits bound its queue: each request has only
    * a few timers at once.
    */
-  private final Workers setter;
+  private final Workers timerDelegate;
 
   /**
    * Creates the threads.
@@ -55,7 +55,7 @@ final class RequestThreads implements AutoCloseable {
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     workers = new Workers(WORKERS, maxWaiting, Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
-    setter = Workers.occasional(Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
+    timerDelegate = Workers.occasional(Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
     stuckWorkers = new StuckWorkers(workers);
     queries = new QueryExecutor(name, this);
     var _ = timer.scheduleWithFixedDelay(stuckWorkers::check, StuckWorkers.CHECK_MS, StuckWorkers.CHECK_MS, TimeUnit.MILLISECONDS);
@@ -77,19 +77,19 @@ final class RequestThreads implements AutoCloseable {
   }
 
   /** Runs {@code task} on a worker and completes {@code answer} with its result, unless that is null. */
-  void work(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
-    if (!tryWork(answer, task)) {
+  void submit(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+    if (!trySubmit(answer, task)) {
       answer.complete(OVERLOADED);
     }
   }
 
-  /** Runs {@code task} like {@link #work}, but returns false without running it if the queue is full. */
-  boolean tryWork(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
-    return tryWork(null, answer, task);
+  /** Runs {@code task} like {@link #submit}, but returns false without running it if the queue is full. */
+  boolean trySubmit(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+    return trySubmit(null, answer, task);
   }
 
   /** Tries to run {@code task} on a worker, with a key for {@link StuckWorkers#location}. */
-  boolean tryWork(@Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+  boolean trySubmit(@Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
       workers.execute(() -> stuckWorkers.run(key, () -> complete(answer, task)));
       return true;
@@ -111,26 +111,26 @@ final class RequestThreads implements AutoCloseable {
   }
 
   /** Schedules a short, non-blocking task. It does not run if the node stops first. */
-  void later(long delayMs, Runnable task) {
-    later(delayMs, new CompletableFuture<>(), task);
+  void schedule(long delayMs, Runnable task) {
+    schedule(delayMs, new CompletableFuture<>(), task);
   }
 
   /** Schedules a short, non-blocking task that is cancelled when {@code answer} completes. */
-  void later(long delayMs, CompletableFuture<?> answer, Runnable task) {
+  void schedule(long delayMs, CompletableFuture<?> answer, Runnable task) {
     // A stopping node has already failed its pending requests, so a rejected task needs no handling.
-    set(delayMs, answer, task, () -> {});
+    scheduleTimer(delayMs, answer, task, () -> {});
   }
 
   /** Completes {@code answer} with the result of {@code fallback} if it is still pending at the deadline. */
-  void atDeadline(Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
-    set(
+  void completeAtDeadline(Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
+    scheduleTimer(
         deadline.leftMs(),
         answer,
         () -> answer.complete(fallback.get()),
         () -> answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped")));
   }
 
-  private void set(long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
+  private void scheduleTimer(long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
     onPlatformThread(
         () -> {
           try {
@@ -149,7 +149,7 @@ final class RequestThreads implements AutoCloseable {
   private void onPlatformThread(Runnable action) {
     try {
       if (Thread.currentThread().isVirtual()) {
-        setter.execute(action);
+        timerDelegate.execute(action);
         return;
       }
     } catch (RejectedExecutionException e) {
@@ -181,6 +181,6 @@ final class RequestThreads implements AutoCloseable {
     timer.shutdownNow();
     workers.shutdown();
     queries.close();
-    setter.shutdown();
+    timerDelegate.shutdown();
   }
 }

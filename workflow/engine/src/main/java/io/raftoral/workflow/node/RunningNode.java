@@ -41,29 +41,29 @@ import org.slf4j.Logger;
  * directory until it is closed, and rejects requests with the reason: an unresponsive node would be harder to
  * diagnose.
  */
-final class RunningNode implements RaftoralNode, Measured {
+final class RunningNode implements RaftoralNode, MetricsSource {
   private static final Logger log = QueuedLog.of(RunningNode.class);
 
   /**
    * How many leadership transfers a closing leader attempts, for one election timeout each, before it stops anyway.
    */
-  private static final int HAND_OVER_TRIES = 2;
+  private static final int TRANSFER_ATTEMPTS = 2;
 
   /** The polling interval while waiting for a leadership transfer or a drain. */
-  private static final long HAND_OVER_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** How long a measurement waits for the driver loop before the previous one is reused. */
-  private static final long MEASURE_MS = 250;
+  private static final long MEASURE_TIMEOUT_MS = 250;
 
   /** How long the first measurement waits for the driver loop. */
-  private static final long MEASURE_FIRST_MS = 10_000;
+  private static final long FIRST_MEASURE_TIMEOUT_MS = 10_000;
 
   /** A driver loop that has not responded for this long is considered hung. */
-  private static final long HANGS_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long UNRESPONSIVE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final NodeSettings settings;
   private final ListenerThread listener;
-  private final NodeParts parts;
+  private final NodeComponents components;
   private final RaftoralClient client;
   private final ConsoleProvider.@Nullable Console console;
   private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
@@ -72,15 +72,15 @@ final class RunningNode implements RaftoralNode, Measured {
   private volatile long commitIndex;
 
   /** Whether this node has lost its data and does not vote yet, as the driver loop last reported. */
-  private volatile boolean returning;
+  private volatile boolean rejoining;
 
   /** The latest measurements, which remain available after the node has stopped. */
-  private @Nullable Measurements measured;
+  private @Nullable Measurements lastMeasurements;
 
   /** The latest status request to the driver loop for a measurement. */
-  private @Nullable CompletableFuture<Status> asked;
+  private @Nullable CompletableFuture<Status> statusRequest;
 
-  private long askedNanos;
+  private long statusRequestedNanos;
 
   private enum State {
     RUNNING,
@@ -94,8 +94,8 @@ final class RunningNode implements RaftoralNode, Measured {
     listener = new ListenerThread(settings.name(), settings.listener());
     CompletableFuture<RunningNode> started = new CompletableFuture<>();
     String consoleUrl = console == null ? null : console.url();
-    parts = new NodeParts(settings, listener, environment, consoleUrl, cause -> Futures.whenEnded(started, () -> failed(cause)));
-    client = new ProtocolClient(parts.server.requester(), settings.clientTimeout(), settings.clientInterceptors(), settings.valueCodec());
+    components = new NodeComponents(settings, listener, environment, consoleUrl, cause -> Futures.whenEnded(started, () -> onFailure(cause)));
+    client = new ProtocolClient(components.server.requester(), settings.clientTimeout(), settings.clientInterceptors(), settings.valueCodec());
     // A failure during assembly is handled only once the node is fully constructed.
     started.complete(this);
   }
@@ -119,7 +119,7 @@ final class RunningNode implements RaftoralNode, Measured {
     RunningNode node = new RunningNode(settings, environment, console);
     log.info(
         "Node {} of cluster {} listens on {}, is reached at {}, and keeps its data in {}",
-        settings.name(), settings.cluster(), node.address(), node.parts.members.self().address(), settings.dataDir());
+        settings.name(), settings.cluster(), node.address(), node.components.members.self().address(), settings.dataDir());
     return node;
   }
 
@@ -130,7 +130,7 @@ final class RunningNode implements RaftoralNode, Measured {
 
   @Override
   public String address() {
-    return new HostPort(settings.listen().host(), parts.port()).toString();
+    return new HostPort(settings.listen().host(), components.port()).toString();
   }
 
   @Override
@@ -140,7 +140,7 @@ final class RunningNode implements RaftoralNode, Measured {
 
   @Override
   public synchronized Measurements measurements() {
-    Measurements known = measured;
+    Measurements known = lastMeasurements;
     if (state.get() == State.STOPPED && known != null) {
       return known;
     }
@@ -149,8 +149,8 @@ final class RunningNode implements RaftoralNode, Measured {
       Status raft =
           state.get() == State.FAILED && known != null
               ? known.raft()
-              : askLoop().get(known == null ? MEASURE_FIRST_MS : MEASURE_MS, TimeUnit.MILLISECONDS);
-      measured = parts.measurements(settings, raft);
+              : requestRaftStatus().get(known == null ? FIRST_MEASURE_TIMEOUT_MS : MEASURE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      lastMeasurements = components.measurements(settings, raft);
     } catch (ExecutionException | TimeoutException | StorageException e) {
       if (known == null) {
         throw new NodeStoppedException("node " + name() + " did not report its metrics");
@@ -159,37 +159,37 @@ final class RunningNode implements RaftoralNode, Measured {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return Objects.requireNonNull(measured, "the node was measured once");
+    return Objects.requireNonNull(lastMeasurements, "the node was measured once");
   }
 
   /** Requests the Raft status, with at most one request in flight so that they do not pile up at a hung loop. */
-  private CompletableFuture<Status> askLoop() {
-    CompletableFuture<Status> last = asked;
+  private CompletableFuture<Status> requestRaftStatus() {
+    CompletableFuture<Status> last = statusRequest;
     if (last != null && !last.isDone()) {
       return last;
     }
     CompletableFuture<Status> next = new CompletableFuture<>();
-    asked = next;
-    askedNanos = System.nanoTime();
-    parts.group.status(next::complete);
+    statusRequest = next;
+    statusRequestedNanos = System.nanoTime();
+    components.group.status(next::complete);
     return next;
   }
 
   @Override
-  public synchronized boolean answers() {
-    boolean hangs = asked != null && !asked.isDone() && System.nanoTime() - askedNanos > HANGS_NANOS;
+  public synchronized boolean isResponsive() {
+    boolean hangs = statusRequest != null && !statusRequest.isDone() && System.nanoTime() - statusRequestedNanos > UNRESPONSIVE_AFTER_NANOS;
     return state.get() == State.RUNNING && !hangs;
   }
 
   @Override
-  public LatencyRecorder.All latencies() {
-    return parts.engine.latencies();
+  public LatencyRecorder.Composite latencies() {
+    return components.engine.latencies();
   }
 
   @Override
   public NodeStatus status() {
     Deadline deadline = Deadline.after(settings.clientTimeout());
-    return switch (parts.server.requester().ask(new Request.AskNode(), deadline)) {
+    return switch (components.server.requester().ask(new Request.AskNode(), deadline)) {
       case Answer.Node node -> node.status();
       case Answer other -> throw new IllegalStateException("unexpected response to a status request: " + other);
     };
@@ -197,35 +197,35 @@ final class RunningNode implements RaftoralNode, Measured {
 
   @Override
   public NodeHealth health() {
-    RoleChange role = parts.engine.leadership().role();
-    EngineStatus engine = parts.engine.status();
-    long committed = committed();
+    RoleChange role = components.engine.leadership().role();
+    EngineStatus engine = components.engine.status();
+    long committed = refreshCommitIndex();
     return new NodeHealth(
-        parts.server.stopReason(),
-        role.leader() == Message.NOBODY ? null : parts.members.nameOf(role.leader()),
+        components.server.stopReason(),
+        role.leader() == Message.NOBODY ? null : components.members.nameOf(role.leader()),
         role.leads(),
         role.term(),
-        role.leader() != Message.NOBODY && parts.engine.leadership().appliedTerm() == role.term() && !returning,
+        role.leader() != Message.NOBODY && components.engine.leadership().appliedTerm() == role.term() && !rejoining,
         engine.appliedIndex(),
         Math.max(0, committed - engine.appliedIndex()),
         engine.openRuns(),
         engine.blockedRuns(),
         engine.stuckRuns(),
-        parts.engine.healthChecks().problems());
+        components.engine.healthChecks().problems());
   }
 
   /** Requests a fresh commit index and returns the last reported one. Waits only while none has been reported. */
-  private long committed() {
+  private long refreshCommitIndex() {
     if (state.get() == State.RUNNING) {
       CompletableFuture<Status> raft = new CompletableFuture<>();
-      parts.group.status(
+      components.group.status(
           status -> {
             commitIndex = status.commit();
-            returning = status.amnesic();
+            rejoining = status.amnesic();
             raft.complete(status);
           });
       if (commitIndex == 0) {
-        raft.completeOnTimeout(null, MEASURE_MS, TimeUnit.MILLISECONDS).join();
+        raft.completeOnTimeout(null, MEASURE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
       }
     }
     return commitIndex;
@@ -233,7 +233,7 @@ final class RunningNode implements RaftoralNode, Measured {
 
   @Override
   public void transferLeadership() {
-    if (state.get() == State.RUNNING && !handOver()) {
+    if (state.get() == State.RUNNING && !tryTransferLeadership()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "node " + name() + " still leads: no other node took over in time; try again");
     }
@@ -248,12 +248,12 @@ final class RunningNode implements RaftoralNode, Measured {
   }
 
   private void drain(Deadline deadline) {
-    await(parts.engine::drained, deadline);
+    await(components.engine::tryDrain, deadline);
   }
 
   private static void await(BooleanSupplier condition, Deadline deadline) {
     while (!condition.getAsBoolean() && !deadline.isOver() && !Thread.currentThread().isInterrupted()) {
-      LockSupport.parkNanos(HAND_OVER_POLL_NANOS);
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
   }
 
@@ -263,28 +263,28 @@ final class RunningNode implements RaftoralNode, Measured {
     if (before == State.STOPPED) {
       return;
     }
-    parts.server.stop("node " + name() + " was closed");
+    components.server.stop("node " + name() + " was closed");
     if (before == State.RUNNING) {
       // Stop side effects first, so that none is running at close even if the transfer fails.
-      parts.engine.stopEffects();
+      components.engine.stopEffects();
       // Transfer before draining: this node no longer serves requests, and the others need a leader to renew their
       // leases.
-      boolean follows = handOver();
-      Ownership ownership = parts.engine.ownership();
+      boolean follows = tryTransferLeadership();
+      Ownership ownership = components.engine.ownership();
       if (ownership.isShared()) {
         // Another closing node may transfer leadership to this one in the meantime.
-        BooleanSupplier elected = () -> follows && parts.engine.leadership().role().leads();
-        await(() -> elected.getAsBoolean() || parts.engine.drained(), Deadline.after(settings.electionTimeout()));
+        BooleanSupplier elected = () -> follows && components.engine.leadership().role().leads();
+        await(() -> elected.getAsBoolean() || components.engine.tryDrain(), Deadline.after(settings.electionTimeout()));
         if (elected.getAsBoolean()) {
-          var _ = handOver();
+          var _ = tryTransferLeadership();
         }
-      } else if (follows && ownership.owners().inForce()) {
+      } else if (follows && ownership.owners().isInEffect()) {
         // Only the leader may own workflows, so they could not be handed off before the transfer.
-        ownership.permit().close(false);
-        await(() -> !ownership.acts(), Deadline.after(settings.electionTimeout()));
+        ownership.lease().beginShutdown(false);
+        await(() -> !ownership.ownsAnyWorkflows(), Deadline.after(settings.electionTimeout()));
       }
     }
-    parts.closeAll();
+    components.closeAll();
     closeConsole();
     listener.close();
     log.info("Node {} is closed", name());
@@ -296,10 +296,10 @@ final class RunningNode implements RaftoralNode, Measured {
     if (state.getAndSet(State.STOPPED) == State.STOPPED) {
       return;
     }
-    parts.killAll();
+    components.killAll();
     closeConsole();
     listener.kill();
-    parts.server.stop("node " + name() + " was killed");
+    components.server.stop("node " + name() + " was killed");
   }
 
   private void closeConsole() {
@@ -311,7 +311,7 @@ final class RunningNode implements RaftoralNode, Measured {
   /**
    * Handles a fatal error of the driver, which has already stopped. Runs on the driver's thread and must not block.
    */
-  void failed(Throwable cause) {
+  void onFailure(Throwable cause) {
     if (!state.compareAndSet(State.RUNNING, State.FAILED)) {
       return;
     }
@@ -319,13 +319,13 @@ final class RunningNode implements RaftoralNode, Measured {
         "Node {} has stopped, because continuing would be unsafe: {}. It serves nothing until it is restarted; its data"
             + " is in {}",
         name(), cause.getMessage(), settings.dataDir(), cause);
-    parts.server.stop("node " + name() + " has failed and must be restarted: " + cause.getMessage());
+    components.server.stop("node " + name() + " has failed and must be restarted: " + cause.getMessage());
     Thread.ofPlatform()
         .daemon()
         .name(name() + "-failed")
         .start(
             () -> {
-              parts.engine.kill();
+              components.engine.kill();
               // Flush the log first: the listener may exit the process, and the log has the reason.
               QueuedLog.awaitWritten();
               listener.failed(name(), cause);
@@ -337,20 +337,20 @@ final class RunningNode implements RaftoralNode, Measured {
    *
    * @return whether this node is no longer the leader
    */
-  private boolean handOver() {
+  private boolean tryTransferLeadership() {
     try {
-      for (int i = 0; i < HAND_OVER_TRIES && parts.engine.leadership().role().leads(); i++) {
+      for (int i = 0; i < TRANSFER_ATTEMPTS && components.engine.leadership().role().leads(); i++) {
         CompletableFuture<Status> status = new CompletableFuture<>();
-        parts.group.status(status::complete);
+        components.group.status(status::complete);
         Optional<Status.Peer> best =
             status.get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS).successors().stream().findFirst();
         if (best.isEmpty()) {
           break;
         }
-        parts.engine.transferLeadership(best.get().node());
+        components.engine.transferLeadership(best.get().node());
         // The core abandons a transfer after an election timeout. Another follower may be the best choice by then.
-        for (Deadline deadline = Deadline.after(settings.electionTimeout()); parts.engine.leadership().role().leads() && !deadline.isOver(); ) {
-          LockSupport.parkNanos(HAND_OVER_POLL_NANOS);
+        for (Deadline deadline = Deadline.after(settings.electionTimeout()); components.engine.leadership().role().leads() && !deadline.isOver(); ) {
+          LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }
       }
     } catch (ExecutionException | TimeoutException e) {
@@ -361,6 +361,6 @@ final class RunningNode implements RaftoralNode, Measured {
     } catch (NodeStoppedException e) {
       log.debug("Node {} stopped before it could transfer leadership", name(), e);
     }
-    return !parts.engine.leadership().role().leads();
+    return !components.engine.leadership().role().leads();
   }
 }

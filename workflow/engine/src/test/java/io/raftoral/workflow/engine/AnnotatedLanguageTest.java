@@ -47,7 +47,7 @@ class AnnotatedLanguageTest {
   }
 
   private static RunEnd end(TestCluster cluster) {
-    CompletableFuture<RunEnd> end = cluster.engine(2).waits().end("w");
+    CompletableFuture<RunEnd> end = cluster.engine(2).waits().awaitEnd("w");
     cluster.settle();
     assertThat(end).as("the run has ended").isCompleted();
     return end.join();

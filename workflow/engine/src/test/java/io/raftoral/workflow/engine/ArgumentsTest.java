@@ -114,7 +114,7 @@ class ArgumentsTest {
     three.settle();
     three.announceAll();
     three.advance(3_000);
-    Holder owner = three.engine(1).ownership().owners().holder(KeyLayout.slot("w"));
+    Holder owner = three.engine(1).ownership().owners().owner(KeyLayout.slot("w"));
     byte[] input = ('"' + how + '"').getBytes(StandardCharsets.UTF_8);
     var _ = three.engine(owner == null ? 1 : (int) owner.node()).requests().execute(new Request.Start("Shop", 0, "w", input));
     three.advance(1_000);

@@ -9,7 +9,7 @@ import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.workflow.engine.owners.CommandRelay;
-import io.raftoral.workflow.engine.owners.PermitTimes;
+import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class CommandRelayTest {
       relay =
           new CommandRelay(
               runtime,
-              new PermitTimes(1_000),
+              new LeaseTimes(1_000),
               new TestGroup(TestCluster.of(1), 1),
               (leader, request) -> {
                 brought.addAll(((Request.Bundle) request).commands());
@@ -40,7 +40,7 @@ class CommandRelayTest {
               new Holder(node, 1),
               1,
               () -> true);
-      relay.role(new RoleChange(1, 1, false));
+      relay.onRoleChange(new RoleChange(1, 1, false));
     }
 
     void propose(byte[] command) {
@@ -60,7 +60,7 @@ class CommandRelayTest {
     }
 
     void applied(long index, byte[] command) {
-      relay.applied(List.of(new Committed.Commands(index, 1, List.of(command))));
+      relay.onApplied(List.of(new Committed.Commands(index, 1, List.of(command))));
       runtime.runUntilIdle();
     }
   }

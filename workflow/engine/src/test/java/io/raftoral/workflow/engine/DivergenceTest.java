@@ -255,13 +255,13 @@ class DivergenceTest {
   void anOperatorHasAQuarantinedReplicaBuiltAgain() {
     AtomicBoolean wrong = new AtomicBoolean(true);
     TestCluster three = quarantined(wrong);
-    assertThat(three.engine(2).views().decide("w", true).problem()).isNull();
+    assertThat(three.engine(2).views().resolveBlocked("w", true).problem()).isNull();
     three.settle();
     // Nothing has changed: it diverges again.
     assertThat(three.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.BLOCKED);
 
     wrong.set(false);
-    three.engine(2).views().decide("w", true);
+    three.engine(2).views().resolveBlocked("w", true);
     three.settle();
     assertThat(three.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.SHADOW);
     assertThat(three.engine(2).status().blockedRuns()).isZero();
@@ -274,7 +274,7 @@ class DivergenceTest {
   void anOperatorSkipsAQuarantinedReplicaUntilItsNodeHasToRunIt() {
     AtomicBoolean wrong = new AtomicBoolean(true);
     TestCluster three = quarantined(wrong);
-    assertThat(three.engine(2).views().decide("w", false).state()).isEqualTo(RunReplica.State.COLD);
+    assertThat(three.engine(2).views().resolveBlocked("w", false).state()).isEqualTo(RunReplica.State.COLD);
     assertThat(three.engine(2).status().blockedRuns()).isZero();
     three.settle();
     assertThat(three.node(2).blocked).hasSize(1);

@@ -272,7 +272,7 @@ class EffectLimitsTest extends Scenarios {
     IntStream.range(0, runs).forEach(run -> three.submit("w", "w" + run, "\"in\""));
     three.advance(1_000);
     long nowMs = three.runtime.nowMs();
-    Command lose = new Command.LosePlaces(nowMs + 2_000, List.of(new Holder(1, 1)));
+    Command lose = new Command.RevokePermits(nowMs + 2_000, List.of(new Holder(1, 1)));
     int before = three.node(1).group.proposals();
 
     // It has stood still meanwhile.
@@ -303,7 +303,7 @@ class EffectLimitsTest extends Scenarios {
     three.advance(7_000);
     three.append(1, CommandCodec.encode(new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))), new Unheard());
     three.advance(1_000);
-    three.append(1, CommandCodec.encode(new Command.LosePlaces(three.runtime.nowMs(), List.of(new Holder(1, 1)))), new Unheard());
+    three.append(1, CommandCodec.encode(new Command.RevokePermits(three.runtime.nowMs(), List.of(new Holder(1, 1)))), new Unheard());
     three.settle();
     assertThat(calls).isEmpty();
 
@@ -471,7 +471,7 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
     var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
-    Command again = new Command.AskPlace(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.Ref(1, 1), "charge", List.of());
+    Command again = new Command.RequestPermit(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.RunRef(1, 1), "charge", List.of());
     three.append(1, CommandCodec.encode(again), new Unheard());
     three.settle();
 
@@ -743,10 +743,10 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = sleeping(false, 2);
     resumeUnheard(three);
     three.advance(9_000);
-    appendUnheard(three, new Command.LosePlaces(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    appendUnheard(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
     assertThat(holding(three)).containsExactly("w1");
     three.advance(2_000);
-    appendUnheard(three, new Command.LosePlaces(three.runtime.nowMs(), List.of(Holder.NOBODY)));
+    appendUnheard(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
     assertThat(holding(three)).containsExactly("w2");
 
     three.node(1).group.mode(TestGroup.Mode.APPEND);

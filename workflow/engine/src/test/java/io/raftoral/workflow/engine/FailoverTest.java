@@ -253,7 +253,7 @@ class FailoverTest {
     three.elect(1);
     three.settle();
     var started = three.start("program", "w", "\"c\"");
-    var end = three.engine(1).waits().end("w");
+    var end = three.engine(1).waits().awaitEnd("w");
     three.runtime.runUntilIdle();
     assertThat(started).isNotDone();
 

@@ -38,7 +38,7 @@ class FailureCausesTest extends Scenarios {
 
   /** What a client would get. */
   private static WorkflowFailedException thrown(TestCluster three, int node) {
-    Result.Failure failure = (Result.Failure) three.engine(node).waits().end("w").join().outcome();
+    Result.Failure failure = (Result.Failure) three.engine(node).waits().awaitEnd("w").join().outcome();
     return failure.explain(new WorkflowFailedException("w", failure.type(), failure.message()));
   }
 

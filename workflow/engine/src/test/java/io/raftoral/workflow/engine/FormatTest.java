@@ -109,7 +109,7 @@ class FormatTest {
     TestCluster three = cluster();
     three.announce(1);
     three.announce(2);
-    assertThat(three.engine(1).foundWithoutSilentMembers()).isTrue();
+    assertThat(three.engine(1).raiseFormatIfNew()).isTrue();
     three.settle();
     assertThat(List.of(format(three, 1), format(three, 2))).containsOnly(Format.NEWEST);
   }
@@ -119,7 +119,7 @@ class FormatTest {
     TestCluster three = cluster(2);
     three.announce(1);
     three.announce(2);
-    assertThat(three.engine(1).foundWithoutSilentMembers()).isTrue();
+    assertThat(three.engine(1).raiseFormatIfNew()).isTrue();
     three.settle();
     assertThat(format(three, 1)).isEqualTo(Format.FIRST);
   }
@@ -131,7 +131,7 @@ class FormatTest {
     three.announce(2);
     three.submit("w", "o-1", "\"once\"");
     three.settle();
-    assertThat(three.engine(1).foundWithoutSilentMembers()).isFalse();
+    assertThat(three.engine(1).raiseFormatIfNew()).isFalse();
     assertThat(format(three, 1)).isEqualTo(Format.FIRST);
   }
 
@@ -253,15 +253,15 @@ class FormatTest {
     three.announce(1);
     three.announce(3);
     ClusterCapabilities capabilities = new ClusterCapabilities(new WorkflowTypes(List.of(TYPE)), Set.of());
-    capabilities.replaced(three.engine(1).views().nodes());
-    capabilities.members(three.engine(1).configuration());
+    capabilities.replaceAnnouncements(three.engine(1).views().nodes());
+    capabilities.setMembers(three.engine(1).configuration());
 
-    assertThatThrownBy(() -> capabilities.require(Format.NEWEST, "a start that replaces an ended run"))
+    assertThatThrownBy(() -> capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run"))
         .isInstanceOf(RefusedException.class)
         .hasMessage(
             "a start that replaces an ended run needs every member of the cluster to run a newer release, which is missing on"
                 + " member 2, which was not up yet, n3");
-    capabilities.format(Format.NEWEST);
-    capabilities.require(Format.NEWEST, "a start that replaces an ended run");
+    capabilities.setFormat(Format.NEWEST);
+    capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run");
   }
 }

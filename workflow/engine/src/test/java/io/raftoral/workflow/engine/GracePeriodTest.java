@@ -39,7 +39,7 @@ class GracePeriodTest {
   }
 
   private long owner(String id) {
-    return Objects.requireNonNull(table().holder(KeyLayout.slot(id))).node();
+    return Objects.requireNonNull(table().owner(KeyLayout.slot(id))).node();
   }
 
   private String idOwnedBy(int node, String prefix) {

@@ -50,7 +50,7 @@ class HandlersTest extends Scenarios {
   private static Consumer<TestCluster> note(String more, String answer) {
     return three -> {
       send(three, "note", "note " + more, more, true);
-      CompletableFuture<Result> answered = three.engine(three.leader()).waits().update("w", "note " + more);
+      CompletableFuture<Result> answered = three.engine(three.leader()).waits().awaitUpdate("w", "note " + more);
       assertThat(answered).as("the answer to \"%s\" while the workflow waits", more).isCompleted();
       assertThat(text(answered.join())).isEqualTo('"' + answer + '"');
     };

@@ -33,7 +33,7 @@ class LatencyRecorderTest {
     TestCluster three = TestCluster.of(3, types);
     cluster.set(three);
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).latencies().tell(this, new Recorder(node));
+      three.engine(node).latencies().register(this, new Recorder(node));
     }
     three.elect(1);
     three.settle();
@@ -64,10 +64,10 @@ class LatencyRecorderTest {
     public void commandApplied(long nanos) {}
 
     @Override
-    public void synced(long nanos) {}
+    public void logSynced(long nanos) {}
 
     @Override
-    public void paused(long nanos) {}
+    public void processPaused(long nanos) {}
   }
 
   @Test

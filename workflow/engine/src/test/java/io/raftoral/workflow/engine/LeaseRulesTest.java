@@ -223,7 +223,7 @@ class LeaseRulesTest {
     three.world.block();
     three.submit("program", "once", "\"m\"");
     three.settle();
-    assertThat(three.engine(1).drained()).isFalse();
+    assertThat(three.engine(1).tryDrain()).isFalse();
 
     three.submit("program", "late", "\"m\"");
     three.submit("program", "other", "\"l\"");
@@ -232,7 +232,7 @@ class LeaseRulesTest {
 
     three.world.unblock();
     three.settle();
-    assertThat(three.engine(1).drained()).isTrue();
+    assertThat(three.engine(1).tryDrain()).isTrue();
     three.elect(2);
     three.settle();
     assertThat(called(three)).containsExactly("once", "other", "late");
@@ -274,14 +274,14 @@ class LeaseRulesTest {
     three.engine(1).transferLeadership(2);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(2);
 
-    three.advance(Leadership.TRANSFER_MS);
+    three.advance(Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(3);
-    three.advance(2 * Leadership.TRANSFER_MS);
+    three.advance(2 * Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(2);
 
     three.elect(3);
     three.settle();
-    three.advance(10 * Leadership.TRANSFER_MS);
+    three.advance(10 * Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(2);
   }
 
@@ -292,7 +292,7 @@ class LeaseRulesTest {
     int calls = three.world.calls().size();
     three.engine(1).transferLeadership(2);
     three.vote(1L);
-    three.advance(Leadership.TRANSFER_MS);
+    three.advance(Leadership.TRANSFER_TIMEOUT_MS);
     assertThat(three.world.calls()).hasSize(calls);
     assertThat(three.node(1).group.transferredTo()).isEqualTo(1);
 

@@ -436,7 +436,7 @@ class LentPlacesTest extends Scenarios {
     assertThat(open).isEmpty();
     assertThat(bank(three).running()).as("spare").isPositive();
 
-    var _ = three.engine(1).drained();
+    var _ = three.engine(1).tryDrain();
     three.settle();
 
     assertThat(bank(three).running()).isZero();

@@ -69,7 +69,7 @@ class LimitedTypesTest {
 
   private static int owner(TestCluster cluster, int asked, Request.Command request) {
     WorkflowEngine engine = cluster.engine(asked);
-    return (int) Objects.requireNonNull(engine.ownership().owners().holder(engine.requests().ownerSlot(request))).node();
+    return (int) Objects.requireNonNull(engine.ownership().owners().owner(engine.requests().ownerSlot(request))).node();
   }
 
   private static Request.Start request(String id, String operations) {
@@ -85,7 +85,7 @@ class LimitedTypesTest {
   /** Starts a workflow in each of the type's slots. */
   private static Collection<String> startInAllSlots(TestCluster cluster, String operations) {
     Map<Integer, String> ids = new TreeMap<>();
-    for (int i = 0; ids.size() < OwnerTable.SLOTS_OF_TYPE; i++) {
+    for (int i = 0; ids.size() < OwnerTable.SLOTS_PER_TYPE; i++) {
       String id = "busy-" + i;
       if (ids.putIfAbsent(cluster.engine(1).requests().ownerSlot(request(id, "")), id) == null) {
         assertThat(start(cluster, 1, id, operations)).isNotCompletedExceptionally();
@@ -156,7 +156,7 @@ class LimitedTypesTest {
     three.advance(100);
     three.crash(2);
     three.advance(4_000);
-    assertThat(three.engine(1).ownership().owners().holder(three.engine(1).requests().ownerSlot("order"))).isEqualTo(Holder.NOBODY);
+    assertThat(three.engine(1).ownership().owners().owner(three.engine(1).requests().ownerSlot("order"))).isEqualTo(Holder.NOBODY);
     RunReplica waiting = three.engine(3).views().replica("order");
     assertThat(waiting.state()).isEqualTo(RunReplica.State.BLOCKED);
     assertThat(Objects.requireNonNull(waiting.problem()).message())
@@ -253,7 +253,7 @@ class LimitedTypesTest {
   void aNodeThatHadBetterNotActKeepsWhatNoOtherCanRunAndNothingElse() {
     for (Set<Integer> suited : List.of(Set.of(2), Set.of(2, 3))) {
       TestCluster three = labelled(suited);
-      three.engine(2).ownership().permit().leave("disk", true);
+      three.engine(2).ownership().lease().setDrainReason("disk", true);
       three.advance(3_000);
       assertThat(three.engine(2).ownership().share()).isZero();
 
@@ -297,7 +297,7 @@ class LimitedTypesTest {
     var _ = start(three, 1, id, "l");
     three.settle();
 
-    var _ = three.engine(2).drained();
+    var _ = three.engine(2).tryDrain();
     three.advance(1_000);
 
     assertThat(three.engine(1).ownership().owners().slots(three.engine(2).ownership().self()).cardinality()).isOne();
@@ -308,9 +308,9 @@ class LimitedTypesTest {
     TestCluster three = labelled(Set.of(2));
     assertThat(start(three, 1, "order", "ltl")).isNotCompletedExceptionally();
     three.advance(100);
-    assertThat(three.engine(2).drained()).isFalse();
+    assertThat(three.engine(2).tryDrain()).isFalse();
     three.advance(1_500);
-    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.engine(2).tryDrain()).isTrue();
     assertThat(three.engine(1).status().blockedRuns()).isEqualTo(1);
   }
 
@@ -319,14 +319,14 @@ class LimitedTypesTest {
     TestCluster three = labelled(Set.of(2));
     three.world.block();
     Collection<String> ids = startInAllSlots(three, "lll");
-    assertThat(three.engine(2).drained()).isFalse();
+    assertThat(three.engine(2).tryDrain()).isFalse();
     three.advance(1_500);
-    assertThat(three.engine(2).drained()).isFalse();
+    assertThat(three.engine(2).tryDrain()).isFalse();
 
     three.world.unblock();
     three.world.block();
     three.advance(500);
-    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.engine(2).tryDrain()).isTrue();
     assertThat(three.world.calls()).as("each first effect").hasSize(ids.size());
   }
 
@@ -394,7 +394,7 @@ class LimitedTypesTest {
     three.settle();
     three.announce(1);
     three.announce(2);
-    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", three.engine(3).views().types(), "last"));
+    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", three.engine(3).views().announcedTypes(), "last"));
     three.commit();
     three.deliver(1);
 

@@ -380,8 +380,8 @@ class MisbehaviourTest {
   @Test
   void aStoppedEngineAnswersNobodyAnyMore() throws Exception {
     TestCluster three = running((context, input) -> input);
-    var end = three.engine(1).waits().end("never");
-    var index = three.engine(1).waits().index(1_000);
+    var end = three.engine(1).waits().awaitEnd("never");
+    var index = three.engine(1).waits().awaitIndex(1_000);
     var start = three.start("w", "x", "\"in\"");
     three.engine(1).close();
 
@@ -390,7 +390,7 @@ class MisbehaviourTest {
     }
     assertThat(refusal(three.engine(1).requests().execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.UNAVAILABLE);
-    assertThatThrownBy(() -> three.engine(1).waits().end("w2").get())
+    assertThatThrownBy(() -> three.engine(1).waits().awaitEnd("w2").get())
         .hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);
   }
 }

@@ -76,7 +76,7 @@ class ModelTest extends Scenarios {
     cancel(false).accept(three);
     assertThat(three.world.interruptions()).isEqualTo(1);
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.engine(3).waits().end("w").join().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(three.engine(3).waits().awaitEnd("w").join().status()).isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
@@ -141,7 +141,7 @@ class ModelTest extends Scenarios {
     make(Trouble.LEADER_CRASHES, three);
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
     three.advance(6_000);
-    RunEnd end = three.engine(3).waits().end("w").join();
+    RunEnd end = three.engine(3).waits().awaitEnd("w").join();
     assertThat(end.status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(end.failureType()).isEqualTo(TimeoutException.class.getName());
   }

@@ -167,7 +167,7 @@ class OwnersFaultsTest {
     byte[] input = text.append('"').toString().getBytes(StandardCharsets.UTF_8);
     Request.Start start = new Request.Start("program", 0, id, input);
     WorkflowEngine engine = cluster.engine(asked);
-    Holder owner = engine.ownership().owners().holder(engine.requests().ownerSlot(start));
+    Holder owner = engine.ownership().owners().owner(engine.requests().ownerSlot(start));
     int node = owner == null ? cluster.leader() : (int) owner.node();
     if (node == 0 || cluster.node(node).engine == null) {
       return;

@@ -61,7 +61,7 @@ class OwnersTest {
   }
 
   private static int owner(TestCluster cluster, int asked, String id) {
-    Holder holder = Objects.requireNonNull(owners(cluster, asked).holder(KeyLayout.slot(id)));
+    Holder holder = Objects.requireNonNull(owners(cluster, asked).owner(KeyLayout.slot(id)));
     return (int) holder.node();
   }
 
@@ -94,7 +94,7 @@ class OwnersTest {
     three.announce(1);
     three.announce(2);
     three.advance(2_000);
-    assertThat(owners(three, 1).inForce()).isFalse();
+    assertThat(owners(three, 1).isInEffect()).isFalse();
 
     three.announce(3);
     three.advance(3_000);
@@ -109,10 +109,10 @@ class OwnersTest {
     three.elect(1);
     three.settle();
     three.announceAll();
-    assertThat(three.engine(1).isSharingOut()).isTrue();
+    assertThat(three.engine(1).isInitialAssignmentPending()).isTrue();
     three.advance(400);
     assertThat(shares(three, 1)).hasSize(3);
-    assertThat(three.engine(1).isSharingOut()).isFalse();
+    assertThat(three.engine(1).isInitialAssignmentPending()).isFalse();
   }
 
   @Test
@@ -332,7 +332,7 @@ class OwnersTest {
     work(three, fit, "before-", 1);
     switch (trouble) {
       case "hangs" -> hang(three, unfit, true);
-      case "leaves" -> three.engine(unfit).ownership().permit().leave("disk", true);
+      case "leaves" -> three.engine(unfit).ownership().lease().setDrainReason("disk", true);
       default -> three.vote(1L, (long) fit);
     }
     work(three, fit, "after-", 1);
@@ -407,16 +407,16 @@ class OwnersTest {
     var _ = start(three, 2, id, "lll");
     three.settle();
     List<Integer> all = List.of(1, 2, 3);
-    all.forEach(node -> three.engine(node).drained());
+    all.forEach(node -> three.engine(node).tryDrain());
     three.advance(1_000);
-    assertThat(all.stream().filter(node -> three.engine(node).drained())).as("the outcome needs a quorum").isEmpty();
+    assertThat(all.stream().filter(node -> three.engine(node).tryDrain())).as("the outcome needs a quorum").isEmpty();
 
     three.world.unblock();
     three.world.block();
     three.advance(100);
-    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.engine(2).tryDrain()).isTrue();
     three.advance(600);
-    assertThat(all).allMatch(node -> three.engine(node).drained());
+    assertThat(all).allMatch(node -> three.engine(node).tryDrain());
     assertThat(three.world.calls()).as("no further effect has begun").hasSize(1);
   }
 
@@ -426,32 +426,32 @@ class OwnersTest {
     three.world.block();
     var _ = start(three, 2, idOf(three, 2, "order-"), "l");
     three.settle();
-    List.of(2, 3).forEach(node -> three.engine(node).drained());
+    List.of(2, 3).forEach(node -> three.engine(node).tryDrain());
     three.advance(2_000);
     assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
-    assertThat(three.engine(3).drained()).isFalse();
+    assertThat(three.engine(3).tryDrain()).isFalse();
 
     three.world.unblock();
     three.advance(100);
-    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.engine(2).tryDrain()).isTrue();
     three.advance(100);
-    assertThat(three.engine(3).drained()).isTrue();
+    assertThat(three.engine(3).tryDrain()).isTrue();
   }
 
   @Test
   void aLeaderThatActsForAllAgainClosesAsIfThereHadNeverBeenOwners() {
     TestCluster three = three();
-    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", withoutOwners(three.engine(3).views().types()), "no more"));
+    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", withoutOwners(three.engine(3).views().announcedTypes()), "no more"));
     three.advance(2_000);
     assertThat(shares(three, 1)).containsOnlyKeys(1L);
     three.world.block();
     var _ = start(three, 1, "order", "l");
     three.settle();
 
-    var _ = three.engine(1).drained();
+    var _ = three.engine(1).tryDrain();
     three.advance(1_000);
 
-    assertThat(three.engine(1).drained()).as("the next leader may repeat that effect").isTrue();
+    assertThat(three.engine(1).tryDrain()).as("the next leader may repeat that effect").isTrue();
   }
 
   private static List<TypeVersion> withoutOwners(List<TypeVersion> types) {
@@ -470,13 +470,13 @@ class OwnersTest {
     }
     three.settle();
 
-    var _ = three.engine(2).drained();
+    var _ = three.engine(2).tryDrain();
     three.advance(1_000);
 
     assertThat(owners(three, 1).slots(three.engine(2).ownership().self()).stream()).containsExactlyElementsOf(busy);
     three.world.unblock();
     three.advance(200);
-    assertThat(three.engine(2).drained()).isTrue();
+    assertThat(three.engine(2).tryDrain()).isTrue();
     assertThat(three.world.interruptions()).isZero();
   }
 
@@ -573,8 +573,8 @@ class OwnersTest {
     assertThat(three.world.calls()).isEmpty();
 
     OwnerTable before = owners(three, 1);
-    Holder second = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 2, "other-"))));
-    Holder third = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 3, "other-"))));
+    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
+    Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 3, "other-"))));
     assign(three, before.version(), before.slots(third), second);
     three.node(1).group.quorum(true);
     three.advance(500);
@@ -616,8 +616,8 @@ class OwnersTest {
     var _ = start(three, 1, idOf(three, 1, "order-"), "");
     three.advance(100);
     OwnerTable before = owners(three, 1);
-    Holder second = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 2, "other-"))));
-    Holder third = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 3, "other-"))));
+    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
+    Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 3, "other-"))));
 
     assign(three, before.version(), before.slots(third), second);
     three.advance(2_000);
@@ -654,14 +654,14 @@ class OwnersTest {
     TestCluster three = three();
     String id = idOf(three, 3, "order-");
     OwnerTable before = owners(three, 3);
-    Holder third = Objects.requireNonNull(before.holder(KeyLayout.slot(id)));
-    Holder second = Objects.requireNonNull(before.holder(KeyLayout.slot(idOf(three, 2, "other-"))));
+    Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(id)));
+    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
     BitSet slots = before.slots(third);
     assign(three, before.version(), slots, second);
     assign(three, before.version() + 1, slots, third);
     three.deliver(1);
 
-    three.engine(3).give(second, OwnerTable.SLOTS, new BitSet());
+    three.engine(3).handOffSlots(second, OwnerTable.SLOTS, new BitSet());
     three.sendSnapshot(1, 3);
     three.settle();
     assertThat(owner(three, 3, id)).isEqualTo(3);
@@ -672,7 +672,7 @@ class OwnersTest {
   }
 
   private static void assign(TestCluster cluster, long from, BitSet slots, Holder to) {
-    Command.AssignSlots command = new Command.AssignSlots(0, from, List.of(new Command.AssignSlots.Part(slots, to)));
+    Command.AssignSlots command = new Command.AssignSlots(0, from, List.of(new Command.AssignSlots.Assignment(slots, to)));
     cluster.append(
         1,
         CommandCodec.encode(command),

@@ -194,7 +194,7 @@ class QuarantineTest {
   }
 
   private void release(String id) {
-    nodes().forEach(node -> cluster.engine(node).views().decide(id, true));
+    nodes().forEach(node -> cluster.engine(node).views().resolveBlocked(id, true));
   }
 
   private void terminate(String id) {

@@ -66,7 +66,7 @@ public final class QueuesMeasurement {
       WorkflowEngine engine = new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
         awaitThat(() -> engine.status().active());
-        engine.requests().execute(new Request.Announce(1, "n1", engine.views().types(), "a")).join();
+        engine.requests().execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a")).join();
         awaitThat(() -> engine.views().format() >= 3);
         engine.requests().execute(new Request.PutQueue("q", QueueLimits.atMost(100).withRunningPerKey(1), false, "put")).join();
         engine.requests().execute(new Request.ChangeQueue("q", Kind.PAUSE, "pause")).join();

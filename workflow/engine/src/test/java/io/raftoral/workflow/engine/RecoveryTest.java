@@ -158,7 +158,7 @@ class RecoveryTest {
     three.settle();
     three.submit("program", "ended", "\"cl\"");
     three.submit("program", "open", "\"" + "ca".repeat(40) + "tlm" + "\"");
-    var ended = three.engine(3).waits().end("ended");
+    var ended = three.engine(3).waits().awaitEnd("ended");
     for (int round = 0; round < 20; round++) {
       three.runtime.runUntilIdle();
       three.runLater();
@@ -167,7 +167,7 @@ class RecoveryTest {
       three.deliver(2);
     }
     assertThat(three.engine(3).views().describe("open")).isNull();
-    var applied = three.engine(3).waits().index(three.engine(1).applied().index());
+    var applied = three.engine(3).waits().awaitIndex(three.engine(1).applied().index());
     assertThat(applied).isNotDone();
 
     three.sendSnapshot(1, 3);

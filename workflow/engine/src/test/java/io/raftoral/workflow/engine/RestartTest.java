@@ -138,7 +138,7 @@ class RestartTest {
     three.settle();
     three.submit("order", "w", "\"in\"");
     three.advance(12_000);
-    CompletableFuture<RunEnd> end = three.engine(3).waits().end("w");
+    CompletableFuture<RunEnd> end = three.engine(3).waits().awaitEnd("w");
 
     restart(three, 2);
     three.advance(12_000);

@@ -133,7 +133,7 @@ class RetentionTest {
   @Test
   void withoutADefaultRunsThatNoRuleMatchesAreKept() {
     List<RetentionRule> rules = List.of(new RetentionRule("order", RunStatus.COMPLETED, Duration.ofMillis(RETENTION_MS)));
-    TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(EngineConfig.KEEP, rules));
+    TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules));
 
     three.advance(10 * RETENTION_MS);
 

@@ -117,7 +117,7 @@ class RunMemoryTest extends Scenarios {
   /** Sends a request to the node that carries it out. */
   private static CompletableFuture<Answer> ask(TestCluster three, Request.Command command) {
     WorkflowEngine leader = three.engine(three.leader());
-    var owner = leader.requests().isForOwner(command) ? leader.ownership().owners().holder(leader.requests().ownerSlot(command)) : null;
+    var owner = leader.requests().isForOwner(command) ? leader.ownership().owners().owner(leader.requests().ownerSlot(command)) : null;
     CompletableFuture<Answer> answer = (owner == null ? leader : three.engine((int) owner.node())).requests().execute(command);
     three.advance(2);
     return answer;

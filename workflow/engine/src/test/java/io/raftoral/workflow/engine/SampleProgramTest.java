@@ -57,7 +57,7 @@ class SampleProgramTest {
     three.settle();
 
     CompletableFuture<Answer> started = three.start("call-api", "w", "2");
-    CompletableFuture<RunEnd> endOnFollower = three.engine(3).waits().end("w");
+    CompletableFuture<RunEnd> endOnFollower = three.engine(3).waits().awaitEnd("w");
     three.settle();
 
     assertThat(started).isCompleted();

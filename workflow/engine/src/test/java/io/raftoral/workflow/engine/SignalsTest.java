@@ -156,17 +156,17 @@ class SignalsTest extends Scenarios {
     send(three, "add", "r2", "", true);
     send(three, "add", "r1", "x", true);
     for (int node = 1; node <= 3; node++) {
-      assertThat(text(three.engine(node).waits().update("w", "r1").join())).isEqualTo("1");
-      assertThat(text(three.engine(node).waits().update("w", "r2").join()))
+      assertThat(text(three.engine(node).waits().awaitUpdate("w", "r1").join())).isEqualTo("1");
+      assertThat(text(three.engine(node).waits().awaitUpdate("w", "r2").join()))
           .isEqualTo(IllegalArgumentException.class.getName());
       assertThat(new String(three.engine(node).views().query("w", "sum", json("null")), StandardCharsets.UTF_8))
           .isEqualTo("1");
     }
-    CompletableFuture<Result> waiting = three.engine(3).waits().update("w", "r3");
+    CompletableFuture<Result> waiting = three.engine(3).waits().awaitUpdate("w", "r3");
     send(three, "add", "r3", "yz", true);
     assertThat(text(waiting.join())).isEqualTo("3");
     assertThat(three.describe(1, "w").result()).isEqualTo("\"sum 3\"");
-    assertThat(three.engine(2).waits().update("w", "never").exceptionNow()).isInstanceOf(RefusedException.class);
+    assertThat(three.engine(2).waits().awaitUpdate("w", "never").exceptionNow()).isInstanceOf(RefusedException.class);
   }
 
   @Test

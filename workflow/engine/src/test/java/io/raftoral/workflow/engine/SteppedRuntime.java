@@ -121,7 +121,7 @@ final class SteppedRuntime implements EngineRuntime {
   }
 
   @Override
-  public void background(Runnable task) {
+  public void runInBackground(Runnable task) {
     background.add(task);
   }
 

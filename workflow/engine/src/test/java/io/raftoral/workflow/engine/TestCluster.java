@@ -126,15 +126,15 @@ final class TestCluster {
         group.quorum(true);
       }
       WorkflowEngine opened = new WorkflowEngine(config, registered, store, runtime, new Recorder());
-      opened.courier((to, request) -> ask(id, (int) to, request));
+      opened.peerChannel((to, request) -> ask(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();
       if (crashes != null) {
         opened.guardAgainstCrashes(crashes, safeMode);
       }
       opened.bind(group);
-      opened.ownership().observe(new Connections());
-      opened.reportDivergences(report -> later(() -> tellLeader(report)));
+      opened.ownership().observeConnections(new Connections());
+      opened.setDivergenceReporter(report -> later(() -> tellLeader(report)));
     }
 
     private final class Connections implements PeerConnections {
@@ -497,7 +497,7 @@ final class TestCluster {
   /** Lets a node say what it can run. */
   void announce(int id) {
     CompletableFuture<?> said =
-        engine(leader).requests().execute(new Request.Announce(id, "n" + id, engine(id).views().types(), "n" + id + "/" + ++announced));
+        engine(leader).requests().execute(new Request.Announce(id, "n" + id, engine(id).views().announcedTypes(), "n" + id + "/" + ++announced));
     settle();
     if (!said.isDone() || said.isCompletedExceptionally()) {
       throw new AssertionError("what node " + id + " has was not taken: " + said);

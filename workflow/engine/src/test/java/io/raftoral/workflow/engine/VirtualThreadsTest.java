@@ -109,8 +109,8 @@ class VirtualThreadsTest {
     for (int i = 0; i < RUNS; i++) {
       int run = i;
       start(run);
-      ends.add(pipe.engines.get(0).waits().end("run-" + run));
-      otherEnds.add(pipe.engines.get(1).waits().end("run-" + run));
+      ends.add(pipe.engines.get(0).waits().awaitEnd("run-" + run));
+      otherEnds.add(pipe.engines.get(1).waits().awaitEnd("run-" + run));
       if (i % 20 == 19) {
         pipe.elect(i / 20 % 2);
       }
@@ -162,7 +162,7 @@ class VirtualThreadsTest {
         .execute(new Request.Start("sleeper", 0, "early", "50".getBytes(StandardCharsets.UTF_8)))
         .get(PATIENCE_S, TimeUnit.SECONDS);
 
-    RunEnd end = pipe.engines.get(0).waits().end("early").get(PATIENCE_S, TimeUnit.SECONDS);
+    RunEnd end = pipe.engines.get(0).waits().awaitEnd("early").get(PATIENCE_S, TimeUnit.SECONDS);
     assertThat(end.result()).isEqualTo("\"awake\"");
     assertThat(pipe.failures).isEmpty();
   }
@@ -204,8 +204,8 @@ class VirtualThreadsTest {
     }
 
     @Override
-    public void background(Runnable task) {
-      runtime.background(task);
+    public void runInBackground(Runnable task) {
+      runtime.runInBackground(task);
     }
   }
 

@@ -26,7 +26,7 @@ class WaitsTest {
     assertThat(same).isCompletedWithValue("here");
     assertThat(two).isCompletedWithValue("here");
     assertThat(three).isNotDone();
-    assertThat(waiters.awaited()).containsExactly(3);
+    assertThat(waiters.keys()).containsExactly(3);
   }
 
   @Test
@@ -34,11 +34,11 @@ class WaitsTest {
     CompletableFuture<String> leaving = waiters.add(1);
     CompletableFuture<String> staying = waiters.add(1);
     leaving.cancel(false);
-    assertThat(waiters.awaited()).containsExactly(1);
+    assertThat(waiters.keys()).containsExactly(1);
     waiters.complete(1, 2, "here");
     assertThat(staying).isCompletedWithValue("here");
     waiters.add(2).cancel(false);
-    assertThat(waiters.awaited()).isEmpty();
+    assertThat(waiters.keys()).isEmpty();
   }
 
   @Test
@@ -46,7 +46,7 @@ class WaitsTest {
     CompletableFuture<String> waiting = waiters.add(1);
     waiters.fail(new NodeStoppedException("n1 was stopped"));
     assertThat(waiting).isCompletedExceptionally();
-    assertThat(waiters.awaited()).isEmpty();
+    assertThat(waiters.keys()).isEmpty();
   }
 
   /** A node may have the old end, and have yet to hear that the id was started again. */
@@ -54,14 +54,14 @@ class WaitsTest {
   void theEndOfAnEarlierRunIsNotTheOneThatIsWaitedFor() {
     StateReader nothing = new StateReader(new KeyLayout(TestCluster.GROUP), new MemoryStateStore(new MemoryDisk()));
     Waits waits = new Waits(nothing, (id, run) -> false);
-    CompletableFuture<RunEnd> second = waits.end("a", 2);
-    CompletableFuture<RunEnd> other = waits.end("aa");
-    waits.ended(new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'})));
+    CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
+    CompletableFuture<RunEnd> other = waits.awaitEnd("aa");
+    waits.onRunEnded(new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'})));
     assertThat(second).isNotDone();
 
     // It may have continued as a third one.
     RunEnd third = new RunEnd("a", 3, RunStatus.COMPLETED, new Result.Value(new byte[] {'3'}));
-    waits.ended(third);
+    waits.onRunEnded(third);
     assertThat(second).isCompletedWithValue(third);
     assertThat(other).isNotDone();
   }

@@ -8,11 +8,11 @@ class TimersTest {
 
   @Test
   void whatComesAfterTheBoundIsOneValue() {
-    Timers.TagValues values = new Timers.TagValues(2);
-    assertThat(values.of("charge")).isEqualTo("charge");
-    assertThat(values.of("ship")).isEqualTo("ship");
-    assertThat(values.of("ship o-1")).isEqualTo("other");
-    assertThat(values.of("ship o-2")).isEqualTo("other");
-    assertThat(values.of("charge")).isEqualTo("charge");
+    LatencyTimers.TagValues values = new LatencyTimers.TagValues(2);
+    assertThat(values.bounded("charge")).isEqualTo("charge");
+    assertThat(values.bounded("ship")).isEqualTo("ship");
+    assertThat(values.bounded("ship o-1")).isEqualTo("other");
+    assertThat(values.bounded("ship o-2")).isEqualTo("other");
+    assertThat(values.bounded("charge")).isEqualTo("charge");
   }
 }

@@ -18,7 +18,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.BackupFile;
-import io.raftoral.workflow.engine.state.store.StateImage.Founding;
+import io.raftoral.workflow.engine.state.store.StateImage.NewCluster;
 import io.raftoral.workflow.wire.Answer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +98,7 @@ class BackupTest {
         assertThat(client.handle("under way", Integer.class).result()).isEqualTo(23);
         assertThatThrownBy(() -> client.describe("too late")).isInstanceOf(RefusedException.class);
         assertThat(running.converged().nodes())
-            .allSatisfy(node -> assertThat(node.term()).isGreaterThan(backup.term() + Founding.GAP));
+            .allSatisfy(node -> assertThat(node.term()).isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
       }
     }
     // The second effect ran in both clusters, and the service that was called can tell that it was one and the same.

@@ -62,12 +62,12 @@ class BusyEffectsTest {
       assertThat(client.start(quick, "quick", 1).result()).isEqualTo(2);
       assertThat(ends).allSatisfy(end -> assertThat(end.result()).isEqualTo(TimeoutException.class.getName()));
       // More if the busy machine cost the node its lease: the next term runs them again.
-      assertThat(((Measured) node).measurements().engine().leftEffects()).isGreaterThanOrEqualTo(BUSY);
+      assertThat(((MetricsSource) node).measurements().engine().leftEffects()).isGreaterThanOrEqualTo(BUSY);
 
       released.set(true);
       await()
           .atMost(TestCluster.PATIENCE)
-          .until(() -> ((Measured) node).measurements().engine().leftEffects() == 0);
+          .until(() -> ((MetricsSource) node).measurements().engine().leftEffects() == 0);
     } finally {
       released.set(true);
     }

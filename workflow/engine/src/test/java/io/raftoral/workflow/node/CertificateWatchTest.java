@@ -29,8 +29,8 @@ class CertificateWatchTest {
     TlsContext tls = TlsContext.load(new TestAuthority(directory).issue(CertificateIdentity.node("shop", "n1"), lifetime));
     aheadMs.set(later.toMillis());
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1", () -> System.currentTimeMillis() + aheadMs.get());
-        CertificateWatch watch = new CertificateWatch(runtime, "n1", new Security.Tls(tls))) {
-      assertThat(watch.leftSeconds()).isCloseTo((double) lifetime.minus(later).toSeconds(), Offset.offset(600.0));
+        CertificateMonitor watch = new CertificateMonitor(runtime, "n1", new Security.Tls(tls))) {
+      assertThat(watch.remainingSeconds()).isCloseTo((double) lifetime.minus(later).toSeconds(), Offset.offset(600.0));
       return watch.warnings();
     }
   }
@@ -69,8 +69,8 @@ class CertificateWatchTest {
   @Test
   void whereThereIsNoneNothingEnds() {
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1");
-        CertificateWatch watch = new CertificateWatch(runtime, "n1", Security.loopbackOnly())) {
-      assertThat(watch.leftSeconds()).isNaN();
+        CertificateMonitor watch = new CertificateMonitor(runtime, "n1", Security.loopbackOnly())) {
+      assertThat(watch.remainingSeconds()).isNaN();
       assertThat(watch.warnings()).isEmpty();
     }
   }

@@ -20,12 +20,12 @@ class DiskWatchTest {
         node, Status.Replication.REPLICATE, match, match + 1, node == 4, false, 0, active, 0, 0);
   }
 
-  private static DiskWatch.Advice advice(NodeCondition own, Map<Long, NodeCondition> others, Status.Peer... peers) {
+  private static DiskSpaceMonitor.LowDiskAction advice(NodeCondition own, Map<Long, NodeCondition> others, Status.Peer... peers) {
     ConfState members = new ConfState(List.of(1L, 2L, 3L), List.of(4L), List.of(), List.of(), false);
     Status status =
         new Status(
             1, RoleName.LEADER, 7, 1, 1, Message.NOBODY, 5_000, 5_000, 1, 5_000, 7, 0, members, 0, List.of(peers));
-    return DiskWatch.Advice.of(own, status, id -> others.getOrDefault(id, NodeCondition.SILENT), id -> "n" + id);
+    return DiskSpaceMonitor.LowDiskAction.of(own, status, id -> others.getOrDefault(id, NodeCondition.SILENT), id -> "n" + id);
   }
 
   private static NodeCondition low(long mib) {
@@ -40,14 +40,14 @@ class DiskWatchTest {
 
   @Test
   void aLeaderWithRoomGoesOnWhereMostVotersHaveSome() {
-    assertThat(advice(ample(900), Map.of(2L, low(1)), ALL)).isEqualTo(DiskWatch.Advice.NONE);
-    assertThat(advice(ample(900), Map.of(), ALL)).as("nodes of release 0.1.0").isEqualTo(DiskWatch.Advice.NONE);
+    assertThat(advice(ample(900), Map.of(2L, low(1)), ALL)).isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
+    assertThat(advice(ample(900), Map.of(), ALL)).as("nodes of release 0.1.0").isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
   }
 
   @Test
   void leadershipGoesToTheVoterWithMostRoom() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000), 4L, ample(9_000));
-    assertThat(advice(low(100), others, ALL)).isEqualTo(new DiskWatch.Advice(3, null));
+    assertThat(advice(low(100), others, ALL)).isEqualTo(new DiskSpaceMonitor.LowDiskAction(3, null));
   }
 
   @Test
@@ -59,7 +59,7 @@ class DiskWatchTest {
 
   @Test
   void withoutClearlyMoreRoomElsewhereTheLeaderStaysAndTakesNothingNew() {
-    DiskWatch.Advice alike = advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
+    DiskSpaceMonitor.LowDiskAction alike = advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
     assertThat(alike.successor()).isEqualTo(Message.NOBODY);
     assertThat(alike.refusal()).contains("n1 has only 100 MiB");
 
@@ -68,7 +68,7 @@ class DiskWatchTest {
 
   @Test
   void aLeaderWithRoomTakesNothingNewWhereMostVotersHaveNone() {
-    DiskWatch.Advice advice = advice(ample(900), Map.of(2L, low(1), 3L, low(2)), ALL);
+    DiskSpaceMonitor.LowDiskAction advice = advice(ample(900), Map.of(2L, low(1), 3L, low(2)), ALL);
     assertThat(advice.successor()).isEqualTo(Message.NOBODY);
     assertThat(advice.refusal()).contains("n2 1 MiB, n3 2 MiB");
   }

@@ -84,7 +84,7 @@ final class FakeReplica implements Replica {
   }
 
   @Override
-  public boolean looksUpDestination(Request.Command command) {
+  public boolean needsDiskToRoute(Request.Command command) {
     return looksUp;
   }
 
@@ -145,7 +145,7 @@ final class FakeReplica implements Replica {
   }
 
   @Override
-  public SnapshotView view() {
+  public SnapshotView openSnapshotView() {
     return new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
   }
 
@@ -155,7 +155,7 @@ final class FakeReplica implements Replica {
   }
 
   @Override
-  public CompletableFuture<@Nullable Void> ownBarrier() {
+  public CompletableFuture<@Nullable Void> localBarrier() {
     return CompletableFuture.completedFuture(null);
   }
 

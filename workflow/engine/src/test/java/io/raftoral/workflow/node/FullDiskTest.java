@@ -39,7 +39,7 @@ class FullDiskTest {
             directory, 3, ECHO,
             name ->
                 new NodeEnvironment(
-                    () -> new NodeEnvironment.Room(freeMib.getOrDefault(name, 0L) * MIB, 20_000 * MIB),
+                    () -> new NodeEnvironment.DiskUsage(freeMib.getOrDefault(name, 0L) * MIB, 20_000 * MIB),
                     System::currentTimeMillis));
   }
 

@@ -45,7 +45,7 @@ class ListenerThreadTest {
       thread.activated("n1", 1);
       thread.deactivated("n1", 1);
       thread.activated("n1", 2);
-      IntStream.range(0, 2 * ListenerThread.MAX_WAITING).forEach(_ -> thread.runBlocked("n1", "w", PROBLEM));
+      IntStream.range(0, 2 * ListenerThread.MAX_QUEUED_EVENTS).forEach(_ -> thread.runBlocked("n1", "w", PROBLEM));
       assertThat(terms).isEmpty();
       free.countDown();
       await().until(() -> terms.size() == 3);

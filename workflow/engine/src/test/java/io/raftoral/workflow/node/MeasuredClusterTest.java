@@ -44,7 +44,7 @@ class MeasuredClusterTest {
     RaftoralNode leader = cluster.leader();
     await().atMost(TestCluster.PATIENCE).until(() -> leads(leader) == 1);
 
-    ((RunningNode) leader).failed(new IOException("the disk is gone"));
+    ((RunningNode) leader).onFailure(new IOException("the disk is gone"));
 
     await().atMost(TestCluster.PATIENCE).until(() -> leads(leader) == 0);
     assertThat(registry.get("raftoral.disk.free").tags("node", leader.name()).gauge().value()).isPositive();

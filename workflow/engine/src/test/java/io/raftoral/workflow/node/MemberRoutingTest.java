@@ -54,7 +54,7 @@ class MemberRoutingTest extends NodeOfThree {
   }
 
   private CompletableFuture<Answer> askOwner(Request request) {
-    return table.ask(3, request, LONG.toMillis());
+    return table.request(3, request, LONG.toMillis());
   }
 
   @Test
@@ -94,7 +94,7 @@ class MemberRoutingTest extends NodeOfThree {
 
   @Test
   void leaseRenewalsUseTheControlChannel() {
-    assertThat(table.ask(2, RENEWAL, LONG.toMillis())).isCompleted();
+    assertThat(table.request(2, RENEWAL, LONG.toMillis())).isCompleted();
     assertThat(routes).containsExactly("n2 control");
   }
 

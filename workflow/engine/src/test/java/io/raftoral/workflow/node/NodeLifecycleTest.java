@@ -206,7 +206,7 @@ class NodeLifecycleTest {
         RaftoralClient remote = RaftoralClient.connect(List.of(node.address()), Duration.ofMillis(300))) {
       node.client().start(TWICE, "a", 1).result();
       IllegalStateException cause = new IllegalStateException("the disk is gone");
-      ((RunningNode) node).failed(cause);
+      ((RunningNode) node).onFailure(cause);
       assertThat(told.get(10, TimeUnit.SECONDS)).isSameAs(cause);
       assertThatThrownBy(() -> node.client().describe("a"))
           .isInstanceOf(NodeStoppedException.class)

@@ -39,7 +39,7 @@ abstract class NodeOfThree {
   final RequestThreads threads = new RequestThreads("n1", 100);
   final Queue<Supplier<CompletableFuture<byte[]>>> others = new ArrayDeque<>();
   final Queue<ClientCodec.Call> forwarded = new ArrayDeque<>();
-  final RequestServer server = new RequestServer(replica, members(), threads, 2, 3, new LatencyRecorder.All());
+  final RequestServer server = new RequestServer(replica, members(), threads, 2, 3, new LatencyRecorder.Composite());
 
   Members members() {
     List<Roster.Node> nodes = new ArrayList<>();

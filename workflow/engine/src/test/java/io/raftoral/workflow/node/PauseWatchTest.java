@@ -16,7 +16,7 @@ class PauseWatchTest {
   private final LatencyRecorder latencies =
       new LatencyRecorder() {
         @Override
-        public void paused(long nanos) {
+        public void processPaused(long nanos) {
           pausesMs.add(TimeUnit.NANOSECONDS.toMillis(nanos));
         }
 
@@ -33,12 +33,12 @@ class PauseWatchTest {
         public void commandApplied(long nanos) {}
 
         @Override
-        public void synced(long nanos) {}
+        public void logSynced(long nanos) {}
       };
 
   @Test
   void aNapThatIsMuchLongerThanItWasMeantToBeIsAPause() {
-    try (PauseWatch watch = new PauseWatch("n1", Duration.ofSeconds(1), latencies)) {
+    try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
       for (long ms : new long[] {50, 70, 149, 150, 1_250}) {
         slept(watch, ms, ms);
       }
@@ -49,7 +49,7 @@ class PauseWatchTest {
   /** The clock for durations stands still meanwhile; that a clock is set a little, or back, is no pause. */
   @Test
   void aMachineThatWasSuspendedIsSeenByTheTimeOfDay() {
-    try (PauseWatch watch = new PauseWatch("n1", Duration.ofSeconds(1), latencies)) {
+    try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
       slept(watch, 51, 90_050);
       slept(watch, 51, 900);
       slept(watch, 51, -90_000);
@@ -58,7 +58,7 @@ class PauseWatchTest {
     assertThat(pausesMs).containsExactly(90_000L, 300L);
   }
 
-  private static void slept(PauseWatch watch, long ms, long dayMs) {
-    watch.slept(TimeUnit.MILLISECONDS.toNanos(ms), TimeUnit.MILLISECONDS.toNanos(dayMs), System.nanoTime());
+  private static void slept(PauseMonitor watch, long ms, long dayMs) {
+    watch.recordSleep(TimeUnit.MILLISECONDS.toNanos(ms), TimeUnit.MILLISECONDS.toNanos(dayMs), System.nanoTime());
   }
 }

@@ -217,12 +217,12 @@ class RequestServerTest extends NodeOfThree {
           () -> {
             replica.role = LEADS;
             for (int i = 0; i < 3; i++) {
-              busy.work(new CompletableFuture<>(), () -> awaitQuietly(held));
+              busy.submit(new CompletableFuture<>(), () -> awaitQuietly(held));
             }
             return failed(Reason.CONNECTION_LOST, true);
           });
-      RequestServer.Pending asked = new RequestServer.Pending(START, false, Deadline.after(LONG), answer);
-      new CommandAttempts(START, asked, replica, members(), busy).run();
+      RequestServer.PendingRequest asked = new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
+      new CommandRouter(START, asked, replica, members(), busy).run();
       assertRefused(answer.get(5, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
       held.countDown();
     } finally {

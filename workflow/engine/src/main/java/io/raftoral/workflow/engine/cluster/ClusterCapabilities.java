@@ -33,7 +33,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /**
    * Nodes that are set to act for a share of the workflows announce it among their types. No workflow type can have this name.
    */
-  public static final TypeVersion SHARES = new TypeVersion("#owners", 1);
+  public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
 
   /** No version can be started. */
   public static final int NONE = 0;
@@ -68,11 +68,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** All that was said is this. */
-  public void replaced(List<NodeTypes> said) {
+  public void replaceAnnouncements(List<NodeTypes> announced) {
     Map<Long, NodeTypes> all = new TreeMap<>();
-    said.forEach(node -> all.put(node.node(), node));
+    announced.forEach(node -> all.put(node.node(), node));
     nodes = all;
-    findLimitedTypes();
+    updateLimitedTypes();
   }
 
   /** A node has said what it can run. */
@@ -80,11 +80,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> all = new TreeMap<>(nodes);
     all.put(node.node(), node);
     nodes = all;
-    findLimitedTypes();
+    updateLimitedTypes();
   }
 
   /** The members of the group are these now. */
-  public void members(ConfState present) {
+  public void setMembers(ConfState present) {
     if (present.equals(configuration)) {
       return;
     }
@@ -95,23 +95,23 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .flatMap(List::stream)
             .distinct()
             .toList();
-    findLimitedTypes();
+    updateLimitedTypes();
   }
 
   /** The group has this format. */
-  public void format(int present) {
+  public void setFormat(int present) {
     format = present;
   }
 
   /** Who acts for which workflows. */
-  public void owners(OwnerTable present) {
+  public void setOwners(OwnerTable present) {
     owners = present;
   }
 
   /** What a node says of itself beside its types and its format. */
   public Stream<TypeVersion> announced(EngineConfig.Sharing sharing) {
-    Stream<TypeVersion> needs = TypeNeeds.announced(labels, types.registered());
-    return sharing.everyNode() ? Stream.concat(Stream.of(SHARES), needs) : needs;
+    Stream<TypeVersion> needs = TypePlacement.pseudoTypes(labels, types.registered());
+    return sharing.everyNode() ? Stream.concat(Stream.of(SHARING_MARKER), needs) : needs;
   }
 
   /** The group's format. */
@@ -122,19 +122,19 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** The newest format that every member has announced. */
   public int announcedFormat() {
-    Map<Long, NodeTypes> said = nodes;
+    Map<Long, NodeTypes> announced = nodes;
     return members.stream()
-        .map(said::get)
+        .map(announced::get)
         .mapToInt(node -> node == null ? Format.FIRST : node.format())
         .min()
         .orElse(Format.FIRST);
   }
 
   /** The newest format that every member has announced that has ever been up. */
-  public int formatOfThoseSeen() {
-    Map<Long, NodeTypes> said = nodes;
+  public int formatOfSeenMembers() {
+    Map<Long, NodeTypes> announced = nodes;
     return members.stream()
-        .map(said::get)
+        .map(announced::get)
         .filter(Objects::nonNull)
         .mapToInt(NodeTypes::format)
         .min()
@@ -143,30 +143,30 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** Whether the format may soon be newer: it is behind this release's, and no member has said that it knows no newer one. */
   public boolean mayRaiseFormat() {
-    Map<Long, NodeTypes> said = nodes;
+    Map<Long, NodeTypes> announced = nodes;
     return format < Format.NEWEST
-        && members.stream().map(said::get).allMatch(node -> node == null || node.format() > format);
+        && members.stream().map(announced::get).allMatch(node -> node == null || node.format() > format);
   }
 
   @Override
-  public boolean everyNode() {
-    return format >= Format.THIRD && allAskForOwners();
+  public boolean isEveryNodeEnabled() {
+    return format >= Format.THIRD && allMembersWantSharing();
   }
 
   /** If so, the format is raised in a moment, if it has not been. */
-  private boolean allAskForOwners() {
-    Map<Long, NodeTypes> said = nodes;
+  private boolean allMembersWantSharing() {
+    Map<Long, NodeTypes> announced = nodes;
     List<Long> present = members;
     // One node alone has nobody to share with. A member that was added later, and is not up yet, takes nothing back.
     return present.size() > 1
         && present.stream()
-            .map(said::get)
-            .allMatch(node -> node == null ? owners.inForce() : node.format() >= Format.THIRD && node.types().contains(SHARES));
+            .map(announced::get)
+            .allMatch(node -> node == null ? owners.isInEffect() : node.format() >= Format.THIRD && node.types().contains(SHARING_MARKER));
   }
 
   /** Whether every node is to have its share of the work, and some have none yet. */
-  public boolean isSharingOut() {
-    return everyNode() && owners.shares().size() < members.size();
+  public boolean isDistributingSlots() {
+    return isEveryNodeEnabled() && owners.shares().size() < members.size();
   }
 
   @Override
@@ -181,8 +181,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   @Override
   public boolean canRun(long node, TypeVersion type) {
-    NodeTypes said = nodes.get(node);
-    return said != null && TypeNeeds.canRun(said, type);
+    NodeTypes announced = nodes.get(node);
+    return announced != null && TypePlacement.canRun(announced, type);
   }
 
   @Override
@@ -199,13 +199,13 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return limitedTypes;
   }
 
-  private void findLimitedTypes() {
-    limitedTypes = TypeNeeds.limited(nodes.values().stream().filter(node -> members.contains(node.node())).toList());
+  private void updateLimitedTypes() {
+    limitedTypes = TypePlacement.limitedTypes(nodes.values().stream().filter(node -> members.contains(node.node())).toList());
   }
 
   /** What is wrong with a run for which nobody acts. */
-  public String nobodyFor(TypeVersion type) {
-    Set<String> labels = TypeNeeds.labels(nodes.values(), type);
+  public String noCapableNodeMessage(TypeVersion type) {
+    Set<String> labels = TypePlacement.requiredLabels(nodes.values(), type);
     return "no node is up that can run workflow type " + type.type() + " version " + type.version() + "; start one that has it"
         + (labels.isEmpty() ? "" : ", with label " + String.join(", ", labels));
   }
@@ -220,26 +220,26 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** Whether so many versions have slots of their own that no other one gets any. */
-  public boolean isFull() {
+  public boolean isTypeLimitReached() {
     return owners.types().size() >= OwnerTable.MAX_TYPES;
   }
 
   /** Whether a version can be started: every member can run it, or those do that can. */
   private boolean startable(TypeVersion type) {
-    return hasSlots(type)
-        || types.find(type.type(), type.version()) != null && lacking(type.type(), type.version()).isEmpty();
+    return hasDedicatedSlots(type)
+        || types.find(type.type(), type.version()) != null && membersLacking(type.type(), type.version()).isEmpty();
   }
 
   /** Whether a version has slots of its own. It keeps them when no member has it any more, but then no run is to begin with it. */
-  private boolean hasSlots(TypeVersion type) {
+  private boolean hasDedicatedSlots(TypeVersion type) {
     return owners.types().contains(type)
         && members.stream().map(nodes::get).anyMatch(node -> node != null && node.types().contains(type));
   }
 
   /** Members that have never said what they can run. */
-  public List<Long> silent() {
-    Map<Long, NodeTypes> said = nodes;
-    return members.stream().filter(member -> !said.containsKey(member)).toList();
+  public List<Long> unannouncedMembers() {
+    Map<Long, NodeTypes> announced = nodes;
+    return members.stream().filter(member -> !announced.containsKey(member)).toList();
   }
 
   /**
@@ -248,15 +248,15 @@ public final class ClusterCapabilities implements Ownership.Policy {
    * @param what is asked for, as the beginning of a sentence
    * @throws RefusedException with code {@code UNAVAILABLE}, naming the members that hold it up
    */
-  public void require(int needed, String what) {
+  public void requireFormat(int needed, String what) {
     if (format >= needed) {
       return;
     }
-    Map<Long, NodeTypes> said = nodes;
+    Map<Long, NodeTypes> announced = nodes;
     List<String> older =
         members.stream()
-            .filter(member -> said.get(member) == null || said.get(member).format() < needed)
-            .map(member -> said.get(member) == null ? "member " + member + ", which was not up yet" : said.get(member).name())
+            .filter(member -> announced.get(member) == null || announced.get(member).format() < needed)
+            .map(member -> announced.get(member) == null ? "member " + member + ", which was not up yet" : announced.get(member).name())
             .toList();
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
@@ -270,13 +270,13 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** The name of a node that has said what it can run; empty if this one has not. */
-  public String name(long node) {
-    NodeTypes said = nodes.get(node);
-    return said == null ? "" : said.name();
+  public String nodeName(long node) {
+    NodeTypes announced = nodes.get(node);
+    return announced == null ? "" : announced.name();
   }
 
   /** The newest version of a type that can be started, {@link #NONE} if there is none. */
-  public int newest(String type) {
+  public int newestStartableVersion(String type) {
     Stream<Integer> elsewhere = owners.types().stream().filter(known -> known.type().equals(type)).map(TypeVersion::version);
     return Stream.concat(types.versions(type).stream(), elsewhere)
         .filter(version -> startable(new TypeVersion(type, version)))
@@ -295,24 +295,24 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /** {@code wanted} if that version can be started, otherwise the newest that can; {@link #NONE} if there is none. */
-  public int agreed(String type, int wanted) {
-    return startable(new TypeVersion(type, wanted)) ? wanted : newest(type);
+  public int resolveVersion(String type, int wanted) {
+    return startable(new TypeVersion(type, wanted)) ? wanted : newestStartableVersion(type);
   }
 
   /** The members that lack a version, though they need it; all, if the nodes that can run it are still to get its slots. */
-  public List<String> lacking(String type, int version) {
+  public List<String> membersLacking(String type, int version) {
     TypeVersion wanted = new TypeVersion(type, version);
-    if (hasSlots(wanted)) {
+    if (hasDedicatedSlots(wanted)) {
       return List.of();
     }
     boolean limited = isLimited(wanted);
-    boolean coming = limited && (owners.inForce() || allAskForOwners());
-    return members.stream().filter(member -> lacks(nodes.get(member), wanted, limited, coming)).map(this::shown).toList();
+    boolean slotsPending = limited && (owners.isInEffect() || allMembersWantSharing());
+    return members.stream().filter(member -> lacks(nodes.get(member), wanted, limited, slotsPending)).map(this::describeMember).toList();
   }
 
   /** Whoever was not up yet will have a type that every node is to have, but may well lack one that not all of them need. */
-  private static boolean lacks(@Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean coming) {
-    return node == null ? limited : coming || !TypeNeeds.canRun(node, wanted);
+  private static boolean lacks(@Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
+    return node == null ? limited : slotsPending || !TypePlacement.canRun(node, wanted);
   }
 
   /** Whether some nodes may lack a version, as this or another one says. */
@@ -321,14 +321,14 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return here != null && !here.runsOn().equals(WorkflowType.EVERY_NODE) || limitedTypes().contains(type);
   }
 
-  private String shown(long member) {
-    NodeTypes said = nodes.get(member);
-    return said == null ? "member " + member + ", which was not up yet," : said.name();
+  private String describeMember(long member) {
+    NodeTypes announced = nodes.get(member);
+    return announced == null ? "member " + member + ", which was not up yet," : announced.name();
   }
 
   /** Names of the members that lack the newest version that is registered here. */
-  public List<String> lacking(String type) {
+  public List<String> membersLacking(String type) {
     List<Integer> versions = types.versions(type);
-    return versions.isEmpty() ? List.of("this node") : lacking(type, versions.getFirst());
+    return versions.isEmpty() ? List.of("this node") : membersLacking(type, versions.getFirst());
   }
 }

@@ -27,7 +27,7 @@ import java.util.Set;
  * @param sharing this process's part in acting for workflows
  * @param shadowLagMs how long a shadow's thread may wait before it reads what is new in its journal; 0 wakes it for each outcome
  * @param envelopes in which values are stored
- * @param busyEffects so many side effects that want a place of one queue in a tenth of a second pass places on to one another
+ * @param permitCacheThreshold so many side effects that want a place of one queue in a tenth of a second pass places on to one another
  */
 public record EngineConfig(
     String cluster,
@@ -44,14 +44,14 @@ public record EngineConfig(
     Sharing sharing,
     int shadowLagMs,
     Envelopes envelopes,
-    int busyEffects) {
+    int permitCacheThreshold) {
   /** Keeps runs that are over for ever. */
-  public static final long KEEP = -1;
+  public static final long KEEP_FOREVER = -1;
 
   /** When a thread counts as stuck, unless said otherwise. */
   private static final long STUCK_AFTER_MS = 10_000;
 
-  private static final int BUSY_EFFECTS = 20;
+  private static final int PERMIT_CACHE_THRESHOLD = 20;
 
   /**
    * When a run that waits gives its threads up.
@@ -88,45 +88,45 @@ public record EngineConfig(
   public static EngineConfig of(String cluster, String node, long group) {
     return new EngineConfig(
         cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, RetentionPolicy.KEEP_ALL, Format.NEWEST,
-        List.of(), Sharing.LEADER, 0, Envelopes.NONE, BUSY_EFFECTS);
+        List.of(), Sharing.LEADER, 0, Envelopes.NONE, PERMIT_CACHE_THRESHOLD);
   }
 
   /** The same with other limits. */
   public EngineConfig withLimits(RunLimits changed) {
     return new EngineConfig(
         cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with another margin. */
   public EngineConfig withLeaseMarginMs(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with another distance between flushes. */
   public EngineConfig withFlushBytes(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with other rules for runs that wait. */
   public EngineConfig withSleep(Sleep changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with another time after which a thread is reported as stuck. */
   public EngineConfig withStuckAfterMs(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another time for which runs that are over are kept; {@link #KEEP} for ever. */
+  /** The same with another time for which runs that are over are kept; {@link #KEEP_FOREVER} for ever. */
   public EngineConfig withRetentionMs(long changed) {
     return withRetention(new RetentionPolicy(changed, retention.rules()));
   }
@@ -135,35 +135,35 @@ public record EngineConfig(
   public EngineConfig withRetention(RetentionPolicy changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, changed, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same, but announcing an older format, as an older release does. */
   public EngineConfig withFormat(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, changed,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with other interceptors. */
   public EngineConfig withInterceptors(List<WorkflowInterceptor> changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        changed, sharing, shadowLagMs, envelopes, busyEffects);
+        changed, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with another part in acting for workflows. */
   public EngineConfig withSharing(Sharing changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, changed, shadowLagMs, envelopes, busyEffects);
+        interceptors, changed, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
   /** The same with shadows that may lag behind their journals for longer, or not. */
   public EngineConfig withShadowLagMs(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, changed, envelopes, busyEffects);
+        interceptors, sharing, changed, envelopes, permitCacheThreshold);
   }
 
   /** The same, storing values in other envelopes. */
@@ -173,11 +173,11 @@ public record EngineConfig(
     }
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, changed, busyEffects);
+        interceptors, sharing, shadowLagMs, changed, permitCacheThreshold);
   }
 
   /** The same, passing places of queues on from another load on. */
-  public EngineConfig withBusyEffects(int changed) {
+  public EngineConfig withPermitCacheThreshold(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, changed);
@@ -187,6 +187,6 @@ public record EngineConfig(
   public EngineConfig withNode(String changed) {
     return new EngineConfig(
         cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
-        interceptors, sharing, shadowLagMs, envelopes, busyEffects);
+        interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 }

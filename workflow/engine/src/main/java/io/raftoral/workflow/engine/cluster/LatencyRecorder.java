@@ -41,29 +41,29 @@ public interface LatencyRecorder {
   void commandApplied(long nanos);
 
   /** The log was synced to disk. */
-  void synced(long nanos);
+  void logSynced(long nanos);
 
   /** No thread of this process was run for a while. */
-  void paused(long nanos);
+  void processPaused(long nanos);
 
   /** There is a queue of this name; told again and again. */
   default void queueSeen(String name) {}
 
   /** All who want to know how long things take on a node. What they throw is theirs: the engine goes on. */
-  final class All implements LatencyRecorder {
+  final class Composite implements LatencyRecorder {
     private static final Logger LOG = QueuedLog.of(LatencyRecorder.class);
 
-    private final Map<Object, LatencyRecorder> keepers = new ConcurrentHashMap<>();
+    private final Map<Object, LatencyRecorder> recorders = new ConcurrentHashMap<>();
 
     /** From now on {@code keeper} is told, in place of the one before of the same owner. */
-    public void tell(Object owner, LatencyRecorder keeper) {
-      keepers.put(owner, keeper);
+    public void register(Object owner, LatencyRecorder recorder) {
+      recorders.put(owner, recorder);
     }
 
-    private void each(Consumer<LatencyRecorder> told) {
-      for (LatencyRecorder keeper : keepers.values()) {
+    private void forEachRecorder(Consumer<LatencyRecorder> action) {
+      for (LatencyRecorder recorder : recorders.values()) {
         try {
-          told.accept(keeper);
+          action.accept(recorder);
         } catch (RuntimeException e) {
           LOG.debug("A measurement was lost", e);
         }
@@ -72,37 +72,37 @@ public interface LatencyRecorder {
 
     @Override
     public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
-      each(keeper -> keeper.effectEnded(workflowType, effect, end, nanos));
+      forEachRecorder(recorder -> recorder.effectEnded(workflowType, effect, end, nanos));
     }
 
     @Override
     public void runEnded(String workflowType, RunStatus status, long millis) {
-      each(keeper -> keeper.runEnded(workflowType, status, millis));
+      forEachRecorder(recorder -> recorder.runEnded(workflowType, status, millis));
     }
 
     @Override
     public void requestEnded(String operation, String outcome, long nanos) {
-      each(keeper -> keeper.requestEnded(operation, outcome, nanos));
+      forEachRecorder(recorder -> recorder.requestEnded(operation, outcome, nanos));
     }
 
     @Override
     public void commandApplied(long nanos) {
-      each(keeper -> keeper.commandApplied(nanos));
+      forEachRecorder(recorder -> recorder.commandApplied(nanos));
     }
 
     @Override
-    public void synced(long nanos) {
-      each(keeper -> keeper.synced(nanos));
+    public void logSynced(long nanos) {
+      forEachRecorder(recorder -> recorder.logSynced(nanos));
     }
 
     @Override
-    public void paused(long nanos) {
-      each(keeper -> keeper.paused(nanos));
+    public void processPaused(long nanos) {
+      forEachRecorder(recorder -> recorder.processPaused(nanos));
     }
 
     @Override
     public void queueSeen(String name) {
-      each(keeper -> keeper.queueSeen(name));
+      forEachRecorder(recorder -> recorder.queueSeen(name));
     }
   }
 }

@@ -25,7 +25,7 @@ public final class Proposer {
   public static final long PASSIVE = 0;
 
   /** What is sent again has so long to be refused again before starts go on, in milliseconds. */
-  static final long GRACE_MS = 50;
+  static final long OVERLOAD_GRACE_MS = 50;
 
   private static final long NOT_APPENDED = Long.MAX_VALUE;
   private static final long NANOS_PER_MICRO = 1_000;
@@ -35,11 +35,11 @@ public final class Proposer {
   private final Ownership ownership;
   private final EngineRuntime runtime;
   private final LatencyRecorder latencies;
-  private final AtomicReference<@Nullable Sample> timed = new AtomicReference<>();
-  private final LogStats.Buckets micros = new LogStats.Buckets();
+  private final AtomicReference<@Nullable Sample> currentSample = new AtomicReference<>();
+  private final LogStats.Buckets latencyMicros = new LogStats.Buckets();
 
   /** Written by the apply thread. */
-  private volatile long ledTerm = PASSIVE;
+  private volatile long leaderTerm = PASSIVE;
 
   private final AtomicLong overloadedUntilNanos;
 
@@ -53,7 +53,7 @@ public final class Proposer {
   }
 
   /** The command whose time is taken. */
-  private final class Sample implements CommandRelay.Lasting {
+  private final class Sample implements CommandRelay.RetryableListener {
     private final ProposalListener listener;
     private final long startNanos = runtime.nanoTime();
     private volatile long index = NOT_APPENDED;
@@ -70,12 +70,12 @@ public final class Proposer {
 
     @Override
     public boolean isWanted() {
-      return listener instanceof CommandRelay.Lasting lasting && lasting.isWanted();
+      return listener instanceof CommandRelay.RetryableListener lasting && lasting.isWanted();
     }
 
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
-      timed.compareAndSet(this, null);
+      currentSample.compareAndSet(this, null);
       listener.refused(reason, leader);
     }
   }
@@ -108,17 +108,17 @@ public final class Proposer {
 
   /** Likewise, encoded. */
   public void proposeAsOwner(byte[] command, ProposalListener listener) {
-    send(command, listener, ownership.relays());
+    send(command, listener, ownership.usesRelay());
   }
 
   private void send(byte[] command, ProposalListener listener, boolean relayed) {
-    if (timed.get() == null) {
+    if (currentSample.get() == null) {
       Sample sample = new Sample(listener);
-      if (timed.compareAndSet(null, sample)) {
+      if (currentSample.compareAndSet(null, sample)) {
         try {
           sendNow(command, sample, relayed);
         } catch (IllegalArgumentException tooLarge) {
-          timed.set(null);
+          currentSample.set(null);
           throw tooLarge;
         }
         return;
@@ -137,55 +137,55 @@ public final class Proposer {
 
   /** Everything up to {@code index} was applied. On the apply thread. */
   public void applied(long index) {
-    Sample sample = timed.get();
+    Sample sample = currentSample.get();
     if (sample != null && sample.index <= index) {
       long nanos = runtime.nanoTime() - sample.startNanos;
-      micros.add(nanos / NANOS_PER_MICRO);
+      latencyMicros.add(nanos / NANOS_PER_MICRO);
       latencies.commandApplied(nanos);
-      timed.set(null);
+      currentSample.set(null);
     }
   }
 
   /** The role changed: the command that is timed may have been lost with it. */
   public void roleChanged() {
-    timed.set(null);
+    currentSample.set(null);
   }
 
   /** How long commands took, in microseconds. */
-  public LogStats.Histogram micros() {
-    return micros.read();
+  public LogStats.Histogram latencyMicros() {
+    return latencyMicros.read();
   }
 
   // ------------------------------------------------------------------------------- whether this node is active
 
   /** On the apply thread: this node is active in {@code term}, or no longer if that is {@link #PASSIVE}. */
-  public void active(long term) {
-    ledTerm = term;
+  public void setLeaderTerm(long term) {
+    leaderTerm = term;
   }
 
   /**
    * The term in which this node is active: it leads, and has applied an entry of that term, so its workflows go on where their
    * journals end. {@link #PASSIVE} if there is none.
    */
-  public long ledTerm() {
-    return ledTerm;
+  public long leaderTerm() {
+    return leaderTerm;
   }
 
   /** Whether this node is active. */
-  public boolean leads() {
-    return ledTerm != PASSIVE;
+  public boolean isLeader() {
+    return leaderTerm != PASSIVE;
   }
 
   /** Whether this node is active in {@code term}, and not in a later one or none. */
-  public boolean leads(long term) {
-    return ledTerm == term;
+  public boolean isLeader(long term) {
+    return leaderTerm == term;
   }
 
   // --------------------------------------------------------------------------- whether there is too much to do
 
   /** Running work was refused because the leader has too much to do, and is sent again in {@code backoffMs} milliseconds. */
-  public void overloaded(long backoffMs) {
-    long until = runtime.nanoTime() + (backoffMs + GRACE_MS) * NANOS_PER_MS;
+  public void markOverloaded(long backoffMs) {
+    long until = runtime.nanoTime() + (backoffMs + OVERLOAD_GRACE_MS) * NANOS_PER_MS;
     overloadedUntilNanos.updateAndGet(before -> until - before > 0 ? until : before);
   }
 

@@ -8,19 +8,19 @@ import java.util.stream.Stream;
 /**
  * How long finished runs are kept. The most specific rule applies: type and status, then type, then status, then the default.
  *
- * @param defaultMs for runs that no rule matches; {@link EngineConfig#KEEP} keeps them forever
+ * @param defaultMs for runs that no rule matches; {@link EngineConfig#KEEP_FOREVER} keeps them forever
  * @param rules exceptions by workflow type and status; of two equally specific ones the later applies
  */
 public record RetentionPolicy(long defaultMs, List<RetentionRule> rules) {
   /** Keeps every run forever. */
-  public static final RetentionPolicy KEEP_ALL = new RetentionPolicy(EngineConfig.KEEP, List.of());
+  public static final RetentionPolicy KEEP_ALL = new RetentionPolicy(EngineConfig.KEEP_FOREVER, List.of());
 
   /** Copies the rules. */
   public RetentionPolicy {
     rules = List.copyOf(rules);
   }
 
-  /** The retention period of a finished run, or {@link EngineConfig#KEEP}. */
+  /** The retention period of a finished run, or {@link EngineConfig#KEEP_FOREVER}. */
   public long periodMs(String type, RunStatus status) {
     long periodMs = defaultMs;
     int best = 0;
@@ -37,7 +37,7 @@ public record RetentionPolicy(long defaultMs, List<RetentionRule> rules) {
   /** The distinct finite periods, shortest first. */
   public List<Long> periodsMs() {
     return Stream.concat(Stream.of(defaultMs), rules.stream().map(rule -> rule.period().toMillis()))
-        .filter(periodMs -> periodMs != EngineConfig.KEEP)
+        .filter(periodMs -> periodMs != EngineConfig.KEEP_FOREVER)
         .distinct()
         .sorted()
         .toList();

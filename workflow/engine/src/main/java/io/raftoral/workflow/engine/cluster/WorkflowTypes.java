@@ -71,7 +71,7 @@ public final class WorkflowTypes {
                 updates.putAll(code.updates());
               } else {
                 for (int version : known.getValue().keySet()) {
-                  SeenMessages seen = seen(known.getKey(), version);
+                  SeenMessages seen = seenMessages(known.getKey(), version);
                   signals.putAll(seen.signals());
                   updates.putAll(seen.updates());
                 }
@@ -101,19 +101,19 @@ public final class WorkflowTypes {
     return types.keySet().stream().flatMap(type -> searchable(type).stream()).collect(Collectors.toUnmodifiableSet());
   }
 
-  private SeenMessages seen(String type, int version) {
+  private SeenMessages seenMessages(String type, int version) {
     return messages.computeIfAbsent(new TypeVersion(type, version), _ -> new SeenMessages());
   }
 
   /** To be told what the code of a run waits for and handles. */
-  public SeenMessages seen(RunInfo run) {
-    return seen(run.type(), run.version());
+  public SeenMessages seenMessages(RunInfo run) {
+    return seenMessages(run.type(), run.version());
   }
 
   /** As what runs of a type have read a signal, or an update, on this node; null if none has, or as different types. */
-  public @Nullable Type seen(String type, int version, String name, boolean update) {
+  public @Nullable Type seenMessageType(String type, int version, String name, boolean update) {
     SeenMessages seen = messages.get(new TypeVersion(type, version));
-    return seen == null ? null : seen.only(name, update);
+    return seen == null ? null : seen.unambiguousType(name, update);
   }
 
   private static Map<String, String> shapes(Map<String, Type> types) {
@@ -129,14 +129,14 @@ public final class WorkflowTypes {
   }
 
   /** Whether the result of any of them differs for clients of release 0.1.0. */
-  public boolean resultsDiffer() {
+  public boolean hasResultsToConvert() {
     return types.values().stream()
         .flatMap(versions -> versions.values().stream())
         .anyMatch(type -> Payloads.differsForClients(type.resultType()));
   }
 
   /** A run's code has named a variable. Any thread. */
-  public void declared(RunInfo run, String variable, Type type) {
+  public void recordVariable(RunInfo run, String variable, Type type) {
     if (Payloads.differsForClients(type) && variables.size() < MAX_VARIABLES) {
       variables.put(new VariableName(run.type(), run.version(), variable), type);
     }
@@ -146,7 +146,7 @@ public final class WorkflowTypes {
    * A variable's JSON as clients of every release read it. Also if the run sleeps or has ended, provided that a run of its type
    * has named the variable since this node was started.
    */
-  public byte[] forClients(RunInfo run, String variable, byte[] json) {
+  public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
     Type type =
         run.format() == Format.FIRST ? null : variables.get(new VariableName(run.type(), run.version(), variable));
     return type == null ? json : Payloads.forClients("variable " + variable, type, json);
@@ -183,7 +183,7 @@ public final class WorkflowTypes {
     /** Signals that were read as different types at different places. */
     private final Set<String> ambiguous = ConcurrentHashMap.newKeySet();
 
-    public void signal(String name, Type type) {
+    public void recordSignal(String name, Type type) {
       Type known = signals.get(name);
       if (known != null && !known.equals(type)) {
         ambiguous.add(name);
@@ -191,7 +191,7 @@ public final class WorkflowTypes {
       add(signals, name, type);
     }
 
-    public void update(String name, Type type) {
+    public void recordUpdate(String name, Type type) {
       add(updates, name, type);
     }
 
@@ -202,7 +202,7 @@ public final class WorkflowTypes {
     }
 
     /** As what a signal or update is read wherever that was seen. */
-    @Nullable Type only(String name, boolean update) {
+    @Nullable Type unambiguousType(String name, boolean update) {
       return update ? updates.get(name) : ambiguous.contains(name) ? null : signals.get(name);
     }
 

@@ -57,18 +57,18 @@ final class IndexBudget {
   }
 
   boolean isExceededBy(RunTable table) {
-    return table.bytes() > maxTableBytes;
+    return table.heapBytes() > maxTableBytes;
   }
 
   /** Returns a sorted copy that is within the budget. Does not change {@code table}, which searches may be reading. */
   RunTable trim(RunTable table) {
     // Deleted rows and replaced values take space too: omit nothing if dropping those is enough.
     RunTable copy = table.sorted();
-    int keep = (int) Math.min(copy.size(), copy.size() * TRIMMED_SHARE * maxTableBytes / copy.bytes());
-    if (copy.bytes() <= maxTableBytes * (1 + TRIMMED_SHARE) / 2 || keep == copy.size()) {
+    int keep = (int) Math.min(copy.size(), copy.size() * TRIMMED_SHARE * maxTableBytes / copy.heapBytes());
+    if (copy.heapBytes() <= maxTableBytes * (1 + TRIMMED_SHARE) / 2 || keep == copy.size()) {
       return copy;
     }
-    omittedRowBytes = (double) copy.bytes() / copy.size();
+    omittedRowBytes = (double) copy.heapBytes() / copy.size();
     long[] ranks = new long[copy.size()];
     Arrays.setAll(ranks, row -> rank(copy.startedMs(row), copy.endedMs(row)));
     Arrays.sort(ranks);
@@ -89,8 +89,8 @@ final class IndexBudget {
 
   /** Whether runs were omitted, but all {@code storedRuns} would now fit easily, judging by the size of rows so far. */
   boolean hasRecovered(RunTable table, long storedRuns) {
-    double rowBytes = Math.max(omittedRowBytes, (double) table.bytes() / Math.max(1, table.size()));
-    return hasOmitted() && (storedRuns <= table.live() || storedRuns * rowBytes < maxTableBytes * TRIMMED_SHARE / 2);
+    double rowBytes = Math.max(omittedRowBytes, (double) table.heapBytes() / Math.max(1, table.size()));
+    return hasOmitted() && (storedRuns <= table.liveRows() || storedRuns * rowBytes < maxTableBytes * TRIMMED_SHARE / 2);
   }
 
   boolean hasOmitted() {

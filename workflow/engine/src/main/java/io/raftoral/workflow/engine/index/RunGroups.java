@@ -15,23 +15,23 @@ final class RunGroups {
   /** The maximum number of distinct values that are counted. Further values are ignored. */
   private static final int MAX_VALUES = 100_000;
 
-  private static final int OPEN = 1 << RunTable.number(RunStatus.RUNNING);
-  private static final int FAILED = 1 << RunTable.number(RunStatus.FAILED) | 1 << RunTable.number(RunStatus.TIMED_OUT);
-  private static final int COMPLETED = 1 << RunTable.number(RunStatus.COMPLETED);
+  private static final int OPEN = 1 << RunTable.statusNumber(RunStatus.RUNNING);
+  private static final int FAILED = 1 << RunTable.statusNumber(RunStatus.FAILED) | 1 << RunTable.statusNumber(RunStatus.TIMED_OUT);
+  private static final int COMPLETED = 1 << RunTable.statusNumber(RunStatus.COMPLETED);
 
-  private static final class Sum {
+  private static final class Totals {
     long runs;
     long open;
     long failed;
     long completed;
-    long tookMs;
+    long totalDurationMs;
   }
 
   private final RunTable table;
-  private final boolean wanted;
+  private final boolean enabled;
   private final boolean byVersion;
   private final int[] values;
-  private final Map<Long, Sum> sums = new HashMap<>();
+  private final Map<Long, Totals> sums = new HashMap<>();
 
   /**
    * Creates empty counts.
@@ -40,22 +40,22 @@ final class RunGroups {
    */
   RunGroups(RunTable table, String by) {
     this.table = table;
-    wanted = !by.isEmpty();
-    values = table.values(by);
+    enabled = !by.isEmpty();
+    values = table.valueColumn(by);
     byVersion = by.equals(RunSearch.VERSION) && values.length == 0;
   }
 
   void add(int row) {
-    if (!wanted) {
+    if (!enabled) {
       return;
     }
-    long key = byVersion ? (long) table.type(row) << Integer.SIZE | table.version(row) : row < values.length ? values[row] : ValueTexts.NONE;
-    Sum sum = sums.get(key);
+    long key = byVersion ? (long) table.type(row) << Integer.SIZE | table.version(row) : row < values.length ? values[row] : ValueDictionary.NONE;
+    Totals sum = sums.get(key);
     if (sum == null) {
       if (sums.size() == MAX_VALUES) {
         return;
       }
-      sum = new Sum();
+      sum = new Totals();
       sums.put(key, sum);
     }
     sum.runs++;
@@ -63,19 +63,19 @@ final class RunGroups {
     sum.failed += table.hasStatus(row, FAILED) ? 1 : 0;
     if (table.hasStatus(row, COMPLETED)) {
       sum.completed++;
-      sum.tookMs += table.endedMs(row) - table.startedMs(row);
+      sum.totalDurationMs += table.endedMs(row) - table.startedMs(row);
     }
   }
 
   /** Returns the largest groups, in descending order of size. */
-  List<Group> counted() {
+  List<Group> largestGroups() {
     return sums.entrySet().stream()
-        .sorted(Comparator.comparingLong((Map.Entry<Long, Sum> each) -> each.getValue().runs).reversed().thenComparing(Map.Entry::getKey))
+        .sorted(Comparator.comparingLong((Map.Entry<Long, Totals> each) -> each.getValue().runs).reversed().thenComparing(Map.Entry::getKey))
         .limit(MAX_GROUPS)
         .map(
             each -> {
-              Sum sum = each.getValue();
-              long took = sum.completed == 0 ? -1 : sum.tookMs / sum.completed;
+              Totals sum = each.getValue();
+              long took = sum.completed == 0 ? -1 : sum.totalDurationMs / sum.completed;
               return new Group(name(each.getKey()), sum.runs, sum.open, sum.failed, took);
             })
         .toList();
@@ -84,6 +84,6 @@ final class RunGroups {
   private String name(long key) {
     return byVersion
         ? table.typeName((int) (key >> Integer.SIZE)) + " v" + (int) key
-        : table.valueTexts().isEncrypted((int) key) ? "\"(encrypted)\"" : table.valueTexts().text((int) key);
+        : table.valueDictionary().isEncrypted((int) key) ? "\"(encrypted)\"" : table.valueDictionary().text((int) key);
   }
 }

@@ -42,86 +42,86 @@ public final class RunIndex {
   private static final Logger LOG = QueuedLog.of(RunIndex.class);
 
   /** If more events than this are waiting, it is quicker to read the state again. A small heap budget allows fewer. */
-  private static final int MAX_NEWS = 1_000_000;
+  private static final int MAX_QUEUED_EVENTS = 1_000_000;
 
   /** The budget that one waiting event requires. Events take a few hundred bytes, and may have only a small share of it. */
-  private static final int BUDGET_PER_NEWS = 2_048;
+  private static final int BUDGET_PER_EVENT_BYTES = 2_048;
 
   /** The maximum number of events processed per acquisition of the write lock, which blocks searches. */
   private static final int MAX_BATCH = 5_000;
 
   /** How many runs a build reads before it yields the CPU. */
-  private static final int PART = 1_000;
+  private static final int BUILD_CHUNK_RUNS = 1_000;
 
   /** How long a search waits for the index to catch up with the state. */
-  private static final long PATIENCE_MS = 2_000;
+  private static final long CATCH_UP_TIMEOUT_MS = 2_000;
 
   /** The time limit for a page whose candidates must be checked against the state one by one. */
-  private static final long LOOK_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long PAGE_TIME_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long CLOSE_MS = 1_000;
+  private static final long CLOSE_TIMEOUT_MS = 1_000;
 
   /** How many candidates are fetched at once for checking against the state. */
-  private static final int LOOKS = 1_000;
+  private static final int CANDIDATE_BATCH = 1_000;
 
   /** Loads a candidate run from the state for a search result. */
   @FunctionalInterface
-  public interface Look {
+  public interface MatchLoader {
     /** Returns the run; null if it has been deleted, or fails a condition that the index cannot evaluate. */
-    @Nullable Match at(int slot, long run);
+    @Nullable Match load(int slot, long run);
   }
 
   /** An event that the index thread must process. */
-  private sealed interface News {
-    record Began(RunInfo info) implements News {}
+  private sealed interface IndexEvent {
+    record Started(RunInfo info) implements IndexEvent {}
 
     /** A searchable value has changed. */
-    record Assigned(long run, String name, byte[] json) implements News {}
+    record Assigned(long run, String name, byte[] json) implements IndexEvent {}
 
-    record Over(long run, RunStatus status, long atMs, String failure, String release) implements News {}
+    record Ended(long run, RunStatus status, long atMs, String failure, String release) implements IndexEvent {}
 
-    record Gone(List<Long> runs) implements News {}
+    record Removed(List<Long> runs) implements IndexEvent {}
 
     /** The state was replaced. */
-    record Replaced() implements News {}
+    record Replaced() implements IndexEvent {}
 
     /** A barrier: a search waits until all earlier events are in the index. */
-    record Asked(CompletableFuture<@Nullable Void> done) implements News {}
+    record Barrier(CompletableFuture<@Nullable Void> done) implements IndexEvent {}
   }
 
   private final String node;
   private final StateReader reader;
-  private final Searchable searchable;
+  private final SearchableFields searchable;
   private final long budgetBytes;
-  private final int maxNews;
+  private final int maxQueuedEvents;
   private final RecentCounts recent;
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final AtomicInteger queuedEvents = new AtomicInteger();
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
   /** Null before the first search. */
-  private volatile @Nullable LinkedBlockingQueue<News> news;
+  private volatile @Nullable LinkedBlockingQueue<IndexEvent> eventQueue;
 
   private volatile @Nullable Thread thread;
   private volatile boolean stopped;
   private volatile boolean complete;
 
   /** Whether an event was dropped because the queue was full. */
-  private volatile boolean missed;
+  private volatile boolean overflowed;
 
-  private volatile long read;
+  private volatile long runsRead;
   private RunTable table = new RunTable();
 
   /** Replaced together with {@link #table} when the state is read again. */
   private volatile IndexBudget budget;
 
   /** Whether the current pass of a build has discarded events. Confined to the index thread, like the next field. */
-  private boolean shedNews;
+  private boolean eventsShed;
 
   /** How many events may wait before a build tries to discard some. */
   private int shedAbove;
 
   /** The highest run number that the apply thread has reported. */
-  private long newest;
+  private long highestRun;
 
   /**
    * Creates an inactive index of the runs in {@code reader}.
@@ -129,72 +129,72 @@ public final class RunIndex {
    * @param budgetBytes the maximum heap size of the index
    * @param nowMs when the activity counts start
    */
-  public RunIndex(String node, StateReader reader, Searchable searchable, long budgetBytes, long nowMs) {
+  public RunIndex(String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs) {
     this.node = node;
     this.reader = reader;
     this.searchable = searchable;
     this.budgetBytes = budgetBytes;
     budget = new IndexBudget(budgetBytes);
-    maxNews = (int) Math.min(MAX_NEWS, budgetBytes / BUDGET_PER_NEWS);
+    maxQueuedEvents = (int) Math.min(MAX_QUEUED_EVENTS, budgetBytes / BUDGET_PER_EVENT_BYTES);
     recent = new RecentCounts(nowMs);
   }
 
   // ------------------------------------------------------------------------------------ the apply thread
 
   /** Counts an applied event and, if the index is active, queues it for the index thread. */
-  public void applied(Applied event) {
+  public void onApplied(Applied event) {
     recent.applied(event);
-    if (news == null) {
+    if (eventQueue == null) {
       return;
     }
     switch (event) {
-      case Applied.Started started when started.created() -> began(started.info());
+      case Applied.Started started when started.created() -> enqueueStarted(started.info());
       // A restarted run first appears as a wake-up, with part of its journal already present.
-      case Applied.Woken woken when woken.info().run() > newest -> began(woken.info());
+      case Applied.Woken woken when woken.info().run() > highestRun -> enqueueStarted(woken.info());
       case Applied.Ended ended ->
-          tell(
-              new News.Over(
-                  ended.info().run(), ended.status(), ended.info().startedMs() + ended.tookMs(), FailureTexts.of(ended.result()),
+          enqueue(
+              new IndexEvent.Ended(
+                  ended.info().run(), ended.status(), ended.info().startedMs() + ended.durationMs(), FailureDictionary.of(ended.result()),
                   ended.release()));
-      case Applied.Advanced advanced when !searchable.isEmpty() -> assigned(advanced);
-      case Applied.Removed removed -> tell(new News.Gone(removed.runs()));
+      case Applied.Advanced advanced when !searchable.isEmpty() -> enqueueAssignments(advanced);
+      case Applied.Removed removed -> enqueue(new IndexEvent.Removed(removed.runs()));
       default -> {}
     }
   }
 
-  private void began(RunInfo info) {
-    newest = Math.max(newest, info.run());
-    tell(new News.Began(info.withoutLargeInput()));
+  private void enqueueStarted(RunInfo info) {
+    highestRun = Math.max(highestRun, info.run());
+    enqueue(new IndexEvent.Started(info.withoutLargeInput()));
   }
 
-  private void assigned(Applied.Advanced advanced) {
+  private void enqueueAssignments(Applied.Advanced advanced) {
     for (JournalEntry entry : advanced.entries()) {
       if (entry.outcome() instanceof Outcome.Assigned assigned
           && assigned.result() instanceof Result.Value value
-          && searchable.has(advanced.info().type(), assigned.name())) {
-        tell(new News.Assigned(advanced.info().run(), assigned.name(), value.json()));
+          && searchable.isSearchable(advanced.info().type(), assigned.name())) {
+        enqueue(new IndexEvent.Assigned(advanced.info().run(), assigned.name(), value.json()));
       }
     }
   }
 
   /** Schedules a rebuild after the state has been replaced by a snapshot. */
-  public void replaced() {
-    if (news != null) {
+  public void onStateReplaced() {
+    if (eventQueue != null) {
       complete = false;
-      tell(new News.Replaced());
+      enqueue(new IndexEvent.Replaced());
     }
   }
 
-  private void tell(News event) {
-    LinkedBlockingQueue<News> queue = news;
+  private void enqueue(IndexEvent event) {
+    LinkedBlockingQueue<IndexEvent> queue = eventQueue;
     if (queue != null) {
       // If the queue is full, only record the overflow. The index is then rebuilt.
-      int before = waiting.getAndIncrement();
-      if (before < maxNews || event instanceof News.Asked) {
+      int before = queuedEvents.getAndIncrement();
+      if (before < maxQueuedEvents || event instanceof IndexEvent.Barrier) {
         queue.add(event);
       } else {
-        waiting.decrementAndGet();
-        missed = true;
+        queuedEvents.decrementAndGet();
+        overflowed = true;
       }
     }
   }
@@ -207,51 +207,51 @@ public final class RunIndex {
 
   // ----------------------------------------------------------------------------------- the index thread
 
-  private synchronized void begin() {
-    if (news == null && !stopped) {
-      news = new LinkedBlockingQueue<>();
-      Thread started = Thread.ofPlatform().daemon().name(node + "-index").unstarted(this::follow);
+  private synchronized void startIfNeeded() {
+    if (eventQueue == null && !stopped) {
+      eventQueue = new LinkedBlockingQueue<>();
+      Thread started = Thread.ofPlatform().daemon().name(node + "-index").unstarted(this::runIndexLoop);
       thread = started;
       started.start();
     }
   }
 
-  private void follow() {
+  private void runIndexLoop() {
     try {
       build();
-      LinkedBlockingQueue<News> queue = news;
-      List<News> batch = new ArrayList<>();
+      LinkedBlockingQueue<IndexEvent> queue = eventQueue;
+      List<IndexEvent> batch = new ArrayList<>();
       boolean built = true;
       while (queue != null && !stopped) {
         batch.add(queue.take());
         // Process all events that arrived during a build in one batch, because they may be out of order with the
         // table.
         int _ = queue.drainTo(batch, built ? Integer.MAX_VALUE : MAX_BATCH);
-        waiting.addAndGet(-batch.size());
-        boolean again = missed;
-        sortInOlder(batch);
+        queuedEvents.addAndGet(-batch.size());
+        boolean rebuild = overflowed;
+        insertOlderRuns(batch);
         lock.writeLock().lock();
         try {
-          begin(batch);
-          for (News event : batch) {
-            again |= take(event);
+          appendStarted(batch);
+          for (IndexEvent event : batch) {
+            rebuild |= applyEvent(event);
           }
         } finally {
           lock.writeLock().unlock();
         }
         if (budget.isExceededBy(table)) {
-          replace(budget.trim(table));
-        } else if (table.isSparse()) {
-          replace(table.sorted());
+          replaceTable(budget.trim(table));
+        } else if (table.needsCompaction()) {
+          replaceTable(table.sorted());
         }
-        again |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRuns());
-        built = again;
-        if (again) {
-          missed = false;
+        rebuild |= budget.hasOmitted() && budget.hasRecovered(table, reader.storedRunCount());
+        built = rebuild;
+        if (rebuild) {
+          overflowed = false;
           build();
         }
-        for (News event : batch) {
-          if (event instanceof News.Asked asked) {
+        for (IndexEvent event : batch) {
+          if (event instanceof IndexEvent.Barrier asked) {
             asked.done().complete(null);
           }
         }
@@ -271,18 +271,18 @@ public final class RunIndex {
    * Inserts started runs that belong before the last row. A build may see some runs that start during it but miss
    * older ones.
    */
-  private void sortInOlder(List<News> batch) {
+  private void insertOlderRuns(List<IndexEvent> batch) {
     List<RunTable.Row> older = new ArrayList<>();
-    for (News event : batch) {
-      if (event instanceof News.Began began
-          && !table.isNext(began.info().run())
-          && !table.has(began.info().run())
+    for (IndexEvent event : batch) {
+      if (event instanceof IndexEvent.Started began
+          && !table.canAppendInOrder(began.info().run())
+          && !table.containsRun(began.info().run())
           && budget.admits(began.info().startedMs(), 0)) {
         older.add(row(began.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
     if (!older.isEmpty()) {
-      replace(table.sortedWith(older));
+      replaceTable(table.sortedWith(older));
     }
   }
 
@@ -290,7 +290,7 @@ public final class RunIndex {
    * Swaps in another table. Only the index thread modifies tables, so searches continue on the current one while it
    * builds the next.
    */
-  private void replace(RunTable other) {
+  private void replaceTable(RunTable other) {
     lock.writeLock().lock();
     try {
       table = other;
@@ -300,24 +300,24 @@ public final class RunIndex {
   }
 
   /** Appends the runs that have started. */
-  private void begin(List<News> batch) {
-    for (News event : batch) {
-      if (event instanceof News.Began began && table.isNext(began.info().run())) {
+  private void appendStarted(List<IndexEvent> batch) {
+    for (IndexEvent event : batch) {
+      if (event instanceof IndexEvent.Started began && table.canAppendInOrder(began.info().run())) {
         table.append(row(began.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
   }
 
   /** Applies an event to the table. Returns whether the index must be rebuilt. */
-  private boolean take(News event) {
+  private boolean applyEvent(IndexEvent event) {
     switch (event) {
-      case News.Over over -> table.ended(over.run(), over.status(), over.atMs(), over.failure(), over.release());
-      case News.Assigned assigned -> table.changed(assigned.run(), assigned.name(), Searchable.indexed(assigned.json()));
-      case News.Gone gone -> gone.runs().forEach(table::remove);
-      case News.Replaced _ -> {
+      case IndexEvent.Ended over -> table.recordEnd(over.run(), over.status(), over.atMs(), over.failure(), over.release());
+      case IndexEvent.Assigned assigned -> table.updateValue(assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
+      case IndexEvent.Removed gone -> gone.runs().forEach(table::remove);
+      case IndexEvent.Replaced _ -> {
         return true;
       }
-      case News.Began _, News.Asked _ -> {}
+      case IndexEvent.Started _, IndexEvent.Barrier _ -> {}
     }
     return false;
   }
@@ -329,21 +329,21 @@ public final class RunIndex {
   private void build() throws InterruptedException {
     long beganNs = System.nanoTime();
     complete = false;
-    read = 0;
+    runsRead = 0;
     budget = new IndexBudget(budgetBytes);
     // The old table is out of date, and both together could exceed the budget.
-    replace(new RunTable());
+    replaceTable(new RunTable());
     RunTable found = new RunTable();
     long minRun = 0;
     do {
       long endRun = reader.nextRun();
-      shedNews = false;
-      shedAbove = maxNews / 2;
+      eventsShed = false;
+      shedAbove = maxQueuedEvents / 2;
       found = readRuns(found, minRun, endRun);
       minRun = endRun;
-    } while (shedNews && !stopped);
+    } while (eventsShed && !stopped);
     RunTable sorted = found.sorted();
-    replace(sorted);
+    replaceTable(sorted);
     complete = true;
     LOG.info("{}: indexed {} runs in {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
   }
@@ -358,56 +358,56 @@ public final class RunIndex {
       int[] part = {0};
       RunTable into = found;
       more[0] = false;
-      reader.runsBetween(
+      reader.scanRunsBetween(
           minRun,
           endRun,
           slot[0],
           next[0],
           (info, head) -> {
-            if (part[0]++ == PART) {
+            if (part[0]++ == BUILD_CHUNK_RUNS) {
               slot[0] = info.slot();
               next[0] = info.run();
               more[0] = true;
               return false;
             }
-            gather(into, info, head);
-            shedNewsFrom(endRun);
+            addIfAdmitted(into, info, head);
+            shedEventsFrom(endRun);
             return true;
           });
       if (budget.isExceededBy(found)) {
         found = budget.trim(found);
       }
-      read = found.size();
+      runsRead = found.size();
       Thread.sleep(1);
     }
     return found;
   }
 
   /** If the event queue is filling up, discards the events of runs from {@code firstRun} on. The next pass reads those runs instead. */
-  private void shedNewsFrom(long firstRun) {
-    LinkedBlockingQueue<News> queue = news;
-    if (queue == null || waiting.get() <= shedAbove) {
+  private void shedEventsFrom(long firstRun) {
+    LinkedBlockingQueue<IndexEvent> queue = eventQueue;
+    if (queue == null || queuedEvents.get() <= shedAbove) {
       return;
     }
-    for (Iterator<News> events = queue.iterator(); events.hasNext(); ) {
+    for (Iterator<IndexEvent> events = queue.iterator(); events.hasNext(); ) {
       boolean isNewer =
           switch (events.next()) {
-            case News.Began began -> began.info().run() >= firstRun;
-            case News.Assigned assigned -> assigned.run() >= firstRun;
-            case News.Over over -> over.run() >= firstRun;
-            case News.Gone _, News.Replaced _, News.Asked _ -> false;
+            case IndexEvent.Started began -> began.info().run() >= firstRun;
+            case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
+            case IndexEvent.Ended over -> over.run() >= firstRun;
+            case IndexEvent.Removed _, IndexEvent.Replaced _, IndexEvent.Barrier _ -> false;
           };
       if (isNewer) {
         events.remove();
-        waiting.decrementAndGet();
-        shedNews = true;
+        queuedEvents.decrementAndGet();
+        eventsShed = true;
       }
     }
     // Once the queue has overflowed, the state is read again anyway.
-    shedAbove = missed ? Integer.MAX_VALUE : (waiting.get() + maxNews) / 2;
+    shedAbove = overflowed ? Integer.MAX_VALUE : (queuedEvents.get() + maxQueuedEvents) / 2;
   }
 
-  private void gather(RunTable found, RunInfo info, RunHead head) {
+  private void addIfAdmitted(RunTable found, RunInfo info, RunHead head) {
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
       found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
@@ -419,7 +419,7 @@ public final class RunIndex {
       case RUNNING, COMPLETED, CONTINUED_AS_NEW -> "";
       case FAILED, CANCELLED, TERMINATED, TIMED_OUT -> {
         try {
-          yield FailureTexts.of(reader.result(info, head));
+          yield FailureDictionary.of(reader.result(info, head));
         } catch (IllegalStateException removed) {
           // The run has just been deleted; its removal event follows.
           yield "";
@@ -436,7 +436,7 @@ public final class RunIndex {
       running.interrupt();
       try {
         // The thread reads the store, which is closed next.
-        running.join(CLOSE_MS);
+        running.join(CLOSE_TIMEOUT_MS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -446,13 +446,13 @@ public final class RunIndex {
   // --------------------------------------------------------------------------------------- any thread
 
   /**
-   * Starts the index if necessary, and waits up to {@link #PATIENCE_MS} until it contains everything applied so far.
+   * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains everything applied so far.
    */
   private void catchUp() {
-    begin();
+    startIfNeeded();
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    tell(new News.Asked(done));
-    done.completeOnTimeout(null, PATIENCE_MS, TimeUnit.MILLISECONDS).join();
+    enqueue(new IndexEvent.Barrier(done));
+    done.completeOnTimeout(null, CATCH_UP_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
   }
 
   /** Returns the size of the index and whether it is complete. */
@@ -464,22 +464,22 @@ public final class RunIndex {
   private IndexState state(RunSearch search) {
     IndexBudget limit = budget;
     if (!complete) {
-      return new IndexState(false, read);
+      return new IndexState(false, runsRead);
     }
-    int runs = table.live();
+    int runs = table.liveRows();
     return limit.affects(search)
-        ? new IndexState(false, runs, Math.max(1, reader.storedRuns() - runs), limit.completeSince())
+        ? new IndexState(false, runs, Math.max(1, reader.storedRunCount() - runs), limit.completeSince())
         : new IndexState(true, runs);
   }
 
   /**
    * Finds a page of runs.
    *
-   * @param look loads each candidate, and evaluates the conditions that the index cannot
-   * @param judges whether {@code look} may filter out candidates; if so, the total is not counted
+   * @param loader loads each candidate, and evaluates the conditions that the index cannot
+   * @param loaderFilters whether {@code look} may filter out candidates; if so, the total is not counted
    * @param isFull whether the page must end after the runs read so far, however few of them matched
    */
-  public RunMatches search(RunSearch search, Look look, boolean judges, BooleanSupplier isFull) {
+  public RunMatches search(RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
     catchUp();
     RunInfo parent = search.parent().isEmpty() ? null : reader.info(search.parent());
     if (!search.parent().isEmpty() && parent == null) {
@@ -487,52 +487,52 @@ public final class RunIndex {
     }
     List<Map.Entry<String, JsonMatch>> conditions =
         search.filter().variables().stream()
-            .filter(each -> searchable.has(each.variable()))
+            .filter(each -> searchable.isSearchable(each.variable()))
             .map(each -> Map.entry(each.variable(), JsonMatch.of(each.comparison(), each.json())))
             .toList();
     int pageSize = search.filter().pageSize();
-    Lookup.Place place = Lookup.Place.parse(search.filter().pageToken(), search.order());
+    RunScan.Cursor cursor = RunScan.Cursor.parse(search.filter().pageToken(), search.order());
     List<Match> found = new ArrayList<>();
     long total = RunMatches.UNKNOWN;
     List<RunMatches.FailureCount> failures = List.of();
     List<RunMatches.Group> groups = List.of();
     long examined = 0;
-    long endNs = System.nanoTime() + LOOK_NS;
+    long endNs = System.nanoTime() + PAGE_TIME_LIMIT_NANOS;
     boolean more = true;
     while (more && found.size() < pageSize && !isFull.getAsBoolean() && System.nanoTime() - endNs < 0) {
-      Lookup.Found next = lookUp(search, parent, conditions, place, judges ? LOOKS : pageSize - found.size(), !judges && total < 0);
-      if (!judges && total < 0) {
+      RunScan.Page next = lookUp(search, parent, conditions, cursor, loaderFilters ? CANDIDATE_BATCH : pageSize - found.size(), !loaderFilters && total < 0);
+      if (!loaderFilters && total < 0) {
         total = next.total();
         failures = next.failures();
         groups = next.groups();
       }
       more = next.more();
-      for (Lookup.Candidate candidate : next.candidates()) {
+      for (RunScan.Candidate candidate : next.candidates()) {
         if (found.size() == pageSize || isFull.getAsBoolean()) {
           more = true;
           break;
         }
         examined++;
-        place = candidate.place();
-        Match match = look.at(candidate.slot(), candidate.run());
+        cursor = candidate.cursor();
+        Match match = loader.load(candidate.slot(), candidate.run());
         if (match != null) {
           found.add(match);
         }
       }
     }
-    return new RunMatches(found, more && place != null ? place.token() : "", total, examined, state(search), failures, groups);
+    return new RunMatches(found, more && cursor != null ? cursor.token() : "", total, examined, state(search), failures, groups);
   }
 
-  private Lookup.Found lookUp(
+  private RunScan.Page lookUp(
       RunSearch search,
       @Nullable RunInfo parent,
       List<Map.Entry<String, JsonMatch>> conditions,
-      Lookup.@Nullable Place place,
+      RunScan.@Nullable Cursor cursor,
       int limit,
       boolean countAll) {
     lock.readLock().lock();
     try {
-      return new Lookup(table, search, parent == null ? 0 : parent.family(), conditions).next(place, limit, countAll);
+      return new RunScan(table, search, parent == null ? 0 : parent.family(), conditions).nextPage(cursor, limit, countAll);
     } finally {
       lock.readLock().unlock();
     }
@@ -594,7 +594,7 @@ public final class RunIndex {
       switch (event) {
         case Applied.Started started when started.created() -> count(STARTS, started.info().startedMs(), 1);
         case Applied.Ended ended -> {
-          long atMs = ended.info().startedMs() + ended.tookMs();
+          long atMs = ended.info().startedMs() + ended.durationMs();
           count(ENDS, atMs, 1);
           if (ended.status() == RunStatus.FAILED || ended.status() == RunStatus.TIMED_OUT) {
             count(FAILURES, atMs, 1);
@@ -613,22 +613,22 @@ public final class RunIndex {
       }
     }
 
-    private void count(int kind, long atMs, int more) {
+    private void count(int kind, long atMs, int delta) {
       long second = atMs / 1000;
       if (second > newest) {
         for (long next = Math.max(newest + 1, second - SECONDS + 1); next <= second; next++) {
           for (int each = 0; each < KINDS; each++) {
-            counts.set(place(next, each), 0);
+            counts.set(bucketIndex(next, each), 0);
           }
         }
         newest = second;
       } else if (second <= newest - SECONDS) {
         return;
       }
-      counts.addAndGet(place(second, kind), more);
+      counts.addAndGet(bucketIndex(second, kind), delta);
     }
 
-    private static int place(long second, int kind) {
+    private static int bucketIndex(long second, int kind) {
       return (int) Math.floorMod(second, (long) SECONDS) * KINDS + kind;
     }
 
@@ -642,10 +642,10 @@ public final class RunIndex {
             second > last || second <= last - SECONDS
                 ? new Second(0, 0, 0, 0)
                 : new Second(
-                    counts.get(place(second, STARTS)),
-                    counts.get(place(second, ENDS)),
-                    counts.get(place(second, FAILURES)),
-                    counts.get(place(second, EFFECTS))));
+                    counts.get(bucketIndex(second, STARTS)),
+                    counts.get(bucketIndex(second, ENDS)),
+                    counts.get(bucketIndex(second, FAILURES)),
+                    counts.get(bucketIndex(second, EFFECTS))));
       }
       return found;
     }

@@ -21,7 +21,7 @@ import java.util.Map;
  */
 final class RunTable {
   /** The status value of a deleted row. */
-  private static final byte GONE = -1;
+  private static final byte DELETED = -1;
 
   private static final RunStatus[] STATUSES = RunStatus.values();
   private static final int[] NO_VALUES = {};
@@ -61,17 +61,17 @@ final class RunTable {
   private int[] versions = new int[64];
   private byte[] statuses = new byte[64];
 
-  /** The application release whose code ended each run, as a number in {@link #valueTexts}. */
+  /** The application release whose code ended each run, as a number in {@link #valueDictionary}. */
   private int[] releases = new int[64];
 
   /** For each row, whether a later run with the same workflow ID has superseded it. */
-  private boolean[] followed = new boolean[64];
+  private boolean[] superseded = new boolean[64];
 
   /** The newest row of each workflow ID. */
-  private final IdRows newest = new IdRows();
+  private final NewestRowById newest = new NewestRowById();
 
   private int[] failures = new int[64];
-  private final FailureTexts failureTexts = new FailureTexts();
+  private final FailureDictionary failureDictionary = new FailureDictionary();
 
   /**
    * One column of value numbers per searchable name. A column may be shorter than the table if the last rows have no
@@ -79,7 +79,7 @@ final class RunTable {
    */
   private final Map<String, int[]> values = new LinkedHashMap<>();
 
-  private final ValueTexts valueTexts = new ValueTexts();
+  private final ValueDictionary valueDictionary = new ValueDictionary();
 
   /** How many values have been overwritten. Their dictionary entries may now be unused. */
   private int replacedValues;
@@ -89,7 +89,7 @@ final class RunTable {
 
   private byte[] ids = new byte[1024];
   private int size;
-  private int gone;
+  private int deletedRows;
 
   private final Map<String, Short> typeNumbers = new HashMap<>();
   private final List<String> typeNames = new ArrayList<>();
@@ -101,12 +101,12 @@ final class RunTable {
   private long[][] newestCounts = new long[0][];
 
   /** Counts of the runs that ended with a failure. */
-  private final Map<Ended, Ends> failed = new HashMap<>();
+  private final Map<FailureKey, FailureTally> failureCounts = new HashMap<>();
 
   /** The key by which failed runs are counted. */
-  private record Ended(int type, int status, int failure) {}
+  private record FailureKey(int type, int status, int failure) {}
 
-  private static final class Ends {
+  private static final class FailureTally {
     long runs;
     long newest;
   }
@@ -117,36 +117,36 @@ final class RunTable {
   }
 
   /** The number of rows that are not deleted. */
-  int live() {
-    return size - gone;
+  int liveRows() {
+    return size - deletedRows;
   }
 
   /** The heap that the table takes, approximately. */
-  long bytes() {
+  long heapBytes() {
     long columns = values.values().stream().mapToLong(column -> (long) Integer.BYTES * column.length).sum();
-    return (long) ROW_BYTES * runs.length + (long) Integer.BYTES * newest.rows.length + ids.length + columns + valueTexts.bytes()
-        + (long) FAILURE_BYTES * failureTexts.size();
+    return (long) ROW_BYTES * runs.length + (long) Integer.BYTES * newest.rows.length + ids.length + columns + valueDictionary.heapBytes()
+        + (long) FAILURE_BYTES * failureDictionary.size();
   }
 
   /** Whether enough rows are deleted, or values overwritten, to make compaction worthwhile. */
-  boolean isSparse() {
-    return gone > 10_000 && gone > size / 2 || replacedValues > 1_000_000 && replacedValues > size;
+  boolean needsCompaction() {
+    return deletedRows > 10_000 && deletedRows > size / 2 || replacedValues > 1_000_000 && replacedValues > size;
   }
 
   /** Whether a run's number is greater than all others, so that appending it keeps the table sorted. */
-  boolean isNext(long run) {
+  boolean canAppendInOrder(long run) {
     return size == 0 || run > runs[size - 1];
   }
 
   /** Whether the table has a row for the run, even a deleted one. */
-  boolean has(long run) {
+  boolean containsRun(long run) {
     return Arrays.binarySearch(runs, 0, size, run) >= 0;
   }
 
-  /** Appends a run. Unless {@link #isNext} holds for it, the table must be {@link #sorted} before it is used. */
+  /** Appends a run. Unless {@link #canAppendInOrder} holds for it, the table must be {@link #sorted} before it is used. */
   void append(Row row) {
     byte[] id = row.id().getBytes(StandardCharsets.UTF_8);
-    room(id.length);
+    ensureCapacity(id.length);
     runs[size] = row.run();
     startedMs[size] = row.startedMs();
     endedMs[size] = row.endedMs();
@@ -154,24 +154,24 @@ final class RunTable {
     slots[size] = (short) row.slot();
     types[size] = type(row.type());
     versions[size] = row.version();
-    statuses[size] = (byte) number(row.status());
-    failures[size] = failureTexts.number(row.failure());
-    releases[size] = release(row.release());
+    statuses[size] = (byte) statusNumber(row.status());
+    failures[size] = failureDictionary.intern(row.failure());
+    releases[size] = internRelease(row.release());
     int at = idStart(size);
     System.arraycopy(id, 0, ids, at, id.length);
     idEnds[size] = at + id.length;
-    followed[size] = false;
+    superseded[size] = false;
     row.values().forEach((name, json) -> put(size, name, json));
-    count(size, 1);
+    adjustCounts(size, 1);
     int before = newest.put(size);
     if (before >= 0) {
-      follow(before);
+      markSuperseded(before);
     }
     size++;
   }
 
-  private int release(String release) {
-    return release.isEmpty() ? ValueTexts.NONE : valueTexts.number(SearchValues.ofText(release));
+  private int internRelease(String release) {
+    return release.isEmpty() ? ValueDictionary.NONE : valueDictionary.intern(SearchValues.ofText(release));
   }
 
   private void put(int row, String name, String json) {
@@ -180,14 +180,14 @@ final class RunTable {
       column = column == null ? new int[runs.length] : Arrays.copyOf(column, runs.length);
       values.put(name, column);
     }
-    replacedValues += column[row] == ValueTexts.NONE ? 0 : 1;
-    column[row] = valueTexts.number(json);
+    replacedValues += column[row] == ValueDictionary.NONE ? 0 : 1;
+    column[row] = valueDictionary.intern(json);
   }
 
   /** Updates a searchable value of a run. An empty string clears it. */
-  void changed(long run, String name, String json) {
+  void updateValue(long run, String name, String json) {
     int row = Arrays.binarySearch(runs, 0, size, run);
-    if (row >= 0 && !isGone(row)) {
+    if (row >= 0 && !isDeleted(row)) {
       put(row, name, json);
     }
   }
@@ -196,42 +196,42 @@ final class RunTable {
    * Returns the column of value numbers for a name, or for {@link RunSearch#RELEASE}. It may be shorter than the
    * table.
    */
-  int[] values(String name) {
+  int[] valueColumn(String name) {
     return name.equals(RunSearch.RELEASE) ? releases : values.getOrDefault(name, NO_VALUES);
   }
 
   /** Returns the columns of all searchable names. */
-  Collection<int[]> values() {
+  Collection<int[]> valueColumns() {
     return values.values();
   }
 
-  ValueTexts valueTexts() {
-    return valueTexts;
+  ValueDictionary valueDictionary() {
+    return valueDictionary;
   }
 
   /** Adds a row to the counts (1) or subtracts it (-1). */
-  private void count(int row, int more) {
-    if (!isGone(row)) {
-      counts[types[row]][statuses[row]] += more;
-      if (!followed[row]) {
-        newestCounts[types[row]][statuses[row]] += more;
+  private void adjustCounts(int row, int delta) {
+    if (!isDeleted(row)) {
+      counts[types[row]][statuses[row]] += delta;
+      if (!superseded[row]) {
+        newestCounts[types[row]][statuses[row]] += delta;
       }
-      if (failures[row] != FailureTexts.NONE) {
-        Ends ends = failed.computeIfAbsent(new Ended(types[row], statuses[row], failures[row]), _ -> new Ends());
-        ends.runs += more;
-        ends.newest += followed[row] ? 0 : more;
+      if (failures[row] != FailureDictionary.NONE) {
+        FailureTally ends = failureCounts.computeIfAbsent(new FailureKey(types[row], statuses[row], failures[row]), _ -> new FailureTally());
+        ends.runs += delta;
+        ends.newest += superseded[row] ? 0 : delta;
       }
     }
   }
 
   /** Marks a row as superseded by a later run with the same workflow ID. */
-  private void follow(int row) {
-    count(row, -1);
-    followed[row] = true;
-    count(row, 1);
+  private void markSuperseded(int row) {
+    adjustCounts(row, -1);
+    superseded[row] = true;
+    adjustCounts(row, 1);
   }
 
-  private void room(int idBytes) {
+  private void ensureCapacity(int idBytes) {
     if (size == runs.length) {
       int more = size + (size >> 1);
       runs = Arrays.copyOf(runs, more);
@@ -242,7 +242,7 @@ final class RunTable {
       types = Arrays.copyOf(types, more);
       versions = Arrays.copyOf(versions, more);
       statuses = Arrays.copyOf(statuses, more);
-      followed = Arrays.copyOf(followed, more);
+      superseded = Arrays.copyOf(superseded, more);
       failures = Arrays.copyOf(failures, more);
       releases = Arrays.copyOf(releases, more);
       idEnds = Arrays.copyOf(idEnds, more);
@@ -271,15 +271,15 @@ final class RunTable {
   }
 
   /** Records the end of a run. {@code failure} is empty if it has none, and {@code release} if it is unknown. */
-  void ended(long run, RunStatus status, long atMs, String failure, String release) {
+  void recordEnd(long run, RunStatus status, long atMs, String failure, String release) {
     int row = Arrays.binarySearch(runs, 0, size, run);
-    if (row >= 0 && !isGone(row)) {
-      count(row, -1);
-      statuses[row] = (byte) number(status);
-      failures[row] = failureTexts.number(failure);
-      count(row, 1);
+    if (row >= 0 && !isDeleted(row)) {
+      adjustCounts(row, -1);
+      statuses[row] = (byte) statusNumber(status);
+      failures[row] = failureDictionary.intern(failure);
+      adjustCounts(row, 1);
       endedMs[row] = atMs;
-      releases[row] = release(release);
+      releases[row] = internRelease(release);
     }
   }
 
@@ -290,10 +290,10 @@ final class RunTable {
 
   /** Removes a row, also from a table that is not sorted yet. Does nothing for a negative number. */
   void removeRow(int row) {
-    if (row >= 0 && !isGone(row)) {
-      count(row, -1);
-      statuses[row] = GONE;
-      gone++;
+    if (row >= 0 && !isDeleted(row)) {
+      adjustCounts(row, -1);
+      statuses[row] = DELETED;
+      deletedRows++;
     }
   }
 
@@ -304,10 +304,10 @@ final class RunTable {
 
   /** Like {@link #sorted}, but adds rows that are not in the table yet. */
   RunTable sortedWith(List<Row> more) {
-    long[] numbers = new long[live() + more.size()];
+    long[] numbers = new long[liveRows() + more.size()];
     int count = 0;
     for (int row = 0; row < size; row++) {
-      if (!isGone(row)) {
+      if (!isDeleted(row)) {
         numbers[count++] = runs[row];
       }
     }
@@ -318,7 +318,7 @@ final class RunTable {
     // The additional rows are numbered after the table's own.
     int[] rows = new int[count];
     for (int row = 0; row < size; row++) {
-      if (!isGone(row)) {
+      if (!isDeleted(row)) {
         rows[Arrays.binarySearch(numbers, runs[row])] = row;
       }
     }
@@ -328,9 +328,9 @@ final class RunTable {
     RunTable sorted = new RunTable();
     for (int row : rows) {
       sorted.append(row < size ? row(row) : more.get(row - size));
-      if (row < size && followed[row]) {
+      if (row < size && superseded[row]) {
         // The row stays superseded even if its successor has been deleted.
-        sorted.follow(sorted.size - 1);
+        sorted.markSuperseded(sorted.size - 1);
       }
     }
     return sorted;
@@ -341,8 +341,8 @@ final class RunTable {
     Map<String, String> held = new LinkedHashMap<>();
     values.forEach(
         (name, column) -> {
-          if (row < column.length && column[row] != ValueTexts.NONE) {
-            held.put(name, valueTexts.text(column[row]));
+          if (row < column.length && column[row] != ValueDictionary.NONE) {
+            held.put(name, valueDictionary.text(column[row]));
           }
         });
     return new Row(
@@ -354,19 +354,19 @@ final class RunTable {
         parents[row],
         STATUSES[statuses[row]],
         endedMs[row],
-        failureTexts.text(failures[row]),
+        failureDictionary.text(failures[row]),
         held,
         versions[row],
-        releases[row] == ValueTexts.NONE ? "" : SearchValues.text(valueTexts.text(releases[row])));
+        releases[row] == ValueDictionary.NONE ? "" : SearchValues.text(valueDictionary.text(releases[row])));
   }
 
   /** Whether the row is the newest run of its workflow ID. */
   boolean isNewest(int row) {
-    return !followed[row];
+    return !superseded[row];
   }
 
-  boolean isGone(int row) {
-    return statuses[row] == GONE;
+  boolean isDeleted(int row) {
+    return statuses[row] == DELETED;
   }
 
   long run(int row) {
@@ -392,7 +392,7 @@ final class RunTable {
 
   /** Returns the number of a status. It is local to this process and never stored. */
   @SuppressWarnings("EnumOrdinal")
-  static int number(RunStatus status) {
+  static int statusNumber(RunStatus status) {
     return status.ordinal();
   }
 
@@ -436,15 +436,15 @@ final class RunTable {
   }
 
   /** Whether the workflow ID contains the lower-case {@code part}, ignoring ASCII case. */
-  boolean idHas(int row, byte[] part) {
-    return has(ids, idStart(row), idEnds[row], part);
+  boolean idContains(int row, byte[] part) {
+    return containsIgnoreCase(ids, idStart(row), idEnds[row], part);
   }
 
   /** Whether a range of bytes contains the lower-case {@code part}, ignoring ASCII case. */
-  static boolean has(byte[] text, int start, int end, byte[] part) {
+  static boolean containsIgnoreCase(byte[] text, int start, int end, byte[] part) {
     for (int from = start; from <= end - part.length; from++) {
       int i = 0;
-      while (i < part.length && lower(text[from + i]) == part[i]) {
+      while (i < part.length && toLowerAscii(text[from + i]) == part[i]) {
         i++;
       }
       if (i == part.length) {
@@ -455,17 +455,17 @@ final class RunTable {
   }
 
   /** Converts an ASCII letter to lower case. All other characters are matched case-sensitively. */
-  static byte lower(byte one) {
+  static byte toLowerAscii(byte one) {
     return one >= 'A' && one <= 'Z' ? (byte) (one + 32) : one;
   }
 
-  /** The number of the run's failure in {@link #failureTexts}. */
+  /** The number of the run's failure in {@link #failureDictionary}. */
   int failure(int row) {
     return failures[row];
   }
 
-  FailureTexts failureTexts() {
-    return failureTexts;
+  FailureDictionary failureDictionary() {
+    return failureDictionary;
   }
 
   /** Compares the workflow IDs of two rows as unsigned bytes. */
@@ -506,12 +506,12 @@ final class RunTable {
   }
 
   /**
-   * Returns the number of runs for each entry of {@link #failureTexts}, filtered as in
+   * Returns the number of runs for each entry of {@link #failureDictionary}, filtered as in
    * {@link #count(int, int, boolean)}.
    */
-  long[] failures(int type, int statusBits, boolean onlyNewest) {
-    long[] sums = new long[failureTexts.size()];
-    failed.forEach(
+  long[] countFailures(int type, int statusBits, boolean onlyNewest) {
+    long[] sums = new long[failureDictionary.size()];
+    failureCounts.forEach(
         (ended, ends) -> {
           if ((type < 0 || type == ended.type()) && (1 << ended.status() & statusBits) != 0) {
             sums[ended.failure()] += onlyNewest ? ends.newest : ends.runs;
@@ -521,7 +521,7 @@ final class RunTable {
   }
 
   /** The first row whose run has a greater number, in a sorted table. */
-  int after(long run) {
+  int firstRowAfter(long run) {
     int row = Arrays.binarySearch(runs, 0, size, run);
     return row < 0 ? -row - 1 : row + 1;
   }
@@ -530,8 +530,8 @@ final class RunTable {
     List<Count> found = new ArrayList<>();
     for (int type = 0; type < counted.length; type++) {
       for (RunStatus status : STATUSES) {
-        if (counted[type][number(status)] > 0) {
-          found.add(new Count(typeNames.get(type), status, counted[type][number(status)]));
+        if (counted[type][statusNumber(status)] > 0) {
+          found.add(new Count(typeNames.get(type), status, counted[type][statusNumber(status)]));
         }
       }
     }
@@ -539,7 +539,7 @@ final class RunTable {
   }
 
   /** An open-addressing hash table from each workflow ID to its newest row. */
-  private final class IdRows {
+  private final class NewestRowById {
     private static final int NONE = 0;
 
     /** Row numbers plus one. At most two thirds full. */
@@ -554,24 +554,24 @@ final class RunTable {
         rows = new int[Math.toIntExact(before.length * 2L)];
         for (int known : before) {
           if (known != NONE) {
-            rows[place(known - 1)] = known;
+            rows[findBucket(known - 1)] = known;
           }
         }
       }
-      int place = place(row);
-      int before = rows[place] - 1;
-      rows[place] = row + 1;
+      int bucket = findBucket(row);
+      int before = rows[bucket] - 1;
+      rows[bucket] = row + 1;
       filled += before < 0 ? 1 : 0;
       return before;
     }
 
     /** Returns the bucket that holds a row's workflow ID, or the empty bucket where it belongs. */
-    private int place(int row) {
-      int place = hash(row) & rows.length - 1;
-      while (rows[place] != NONE && compareIds(rows[place] - 1, row) != 0) {
-        place = place + 1 & rows.length - 1;
+    private int findBucket(int row) {
+      int bucket = hash(row) & rows.length - 1;
+      while (rows[bucket] != NONE && compareIds(rows[bucket] - 1, row) != 0) {
+        bucket = bucket + 1 & rows.length - 1;
       }
-      return place;
+      return bucket;
     }
 
     private int hash(int row) {

@@ -6,7 +6,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -61,27 +61,27 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   // -------------------------------------------------------------------------------- what its branches do
 
   /** A thread that was found at work. */
-  private record Working(RunActivity activity, EngineRuntime.EngineThread thread) {}
+  private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 
   /** What branches do that are not over, in order, at most {@code limit} of them; none if this node has no thread for the run. */
   public List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
       RunProblem problem = host.blockage().problem();
       if (problem != null && host.blockage().isReportedAsBlocked()) {
-        return List.of(blocked(problem));
+        return List.of(blockedActivity(problem));
       }
-      return working(limit).stream().map(this::of).toList();
+      return unfinishedBranches(limit).stream().map(this::activityOf).toList();
     }
   }
 
   /** The threads that do more than wait, at most {@code limit} of them, each with what it does. */
   List<RunThread> threads(int limit) {
-    List<Working> found = new ArrayList<>();
+    List<BusyThread> found = new ArrayList<>();
     try (ShortLock _ = host.hold()) {
-      for (Branch branch : working(Integer.MAX_VALUE)) {
+      for (Branch branch : unfinishedBranches(Integer.MAX_VALUE)) {
         EngineRuntime.EngineThread thread = branch.workingThread();
         if (thread != null && found.size() < limit) {
-          found.add(new Working(of(branch), thread));
+          found.add(new BusyThread(activityOf(branch), thread));
         }
       }
     }
@@ -90,12 +90,12 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         .toList();
   }
 
-  private List<Branch> working(int limit) {
+  private List<Branch> unfinishedBranches(int limit) {
     Incarnation incarnation = host.incarnation();
     return incarnation == null ? List.of() : incarnation.branches().stream().filter(branch -> !branch.isFinished()).limit(limit).toList();
   }
 
-  private RunActivity blocked(RunProblem problem) {
+  private RunActivity blockedActivity(RunProblem problem) {
     return new RunActivity(
         "",
         "blocked",
@@ -109,36 +109,36 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         null);
   }
 
-  private RunActivity of(Branch branch) {
-    return switch (branch.asked()) {
+  private RunActivity activityOf(Branch branch) {
+    return switch (branch.currentOperation()) {
       case Operation.Effect effect -> {
-        Places.Asked awaited = branch.effects().awaited();
+        EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
         if (awaited != null) {
-          yield of(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
+          yield activityOf(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
         }
         Operation.Span running = branch.effects().span();
         Operation.Span span = running == null ? effect.span() : running;
-        yield of(branch, "effect", effect.name(), effect.attempt(), span, effect.failing());
+        yield activityOf(branch, "effect", effect.name(), effect.attempt(), span, effect.failing());
       }
       case Operation.Wait wait -> {
-        Operation.Failing failing = wait.failing();
+        Operation.FailedAttempts failing = wait.failing();
         String kind = wait.purpose().name().toLowerCase(Locale.ROOT);
-        yield of(branch, kind, wait.name(), failing == null ? 0 : failing.attempts() + 1, wait.span(), failing);
+        yield activityOf(branch, kind, wait.name(), failing == null ? 0 : failing.attempts() + 1, wait.span(), failing);
       }
-      case Operation.Joining joining -> of(branch, "branches", "", 0, new Operation.Span(joining.sinceMs(), RunHead.NEVER), null);
-      case Operation.Compute compute -> of(branch, "compute", compute.name(), 0, sinceMoved(branch), null);
-      case null, default -> of(branch, "code", "", 0, sinceMoved(branch), null);
+      case Operation.AwaitJoin joining -> activityOf(branch, "branches", "", 0, new Operation.Span(joining.sinceMs(), RunHead.NEVER), null);
+      case Operation.Compute compute -> activityOf(branch, "compute", compute.name(), 0, spanSinceLastProgress(branch), null);
+      case null, default -> activityOf(branch, "code", "", 0, spanSinceLastProgress(branch), null);
     };
   }
 
-  private Operation.Span sinceMoved(Branch branch) {
-    long agoMs = (services.runtime().nanoTime() - branch.movedNanos()) / NANOS_PER_MS;
+  private Operation.Span spanSinceLastProgress(Branch branch) {
+    long agoMs = (services.runtime().nanoTime() - branch.lastProgressNanos()) / NANOS_PER_MS;
     return new Operation.Span(services.clock().nowMs() - agoMs, RunHead.NEVER);
   }
 
-  private RunActivity of(
-      Branch branch, String kind, String name, int attempt, Operation.Span span, Operation.@Nullable Failing failing) {
-    long reportedMs = branch.reportedMs();
+  private RunActivity activityOf(
+      Branch branch, String kind, String name, int attempt, Operation.Span span, Operation.@Nullable FailedAttempts failing) {
+    long reportedMs = branch.progressReportedMs();
     return new RunActivity(
         branch.path().label(),
         kind,
@@ -159,7 +159,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    *
    * @throws RefusedException with code {@code UNAVAILABLE} if the run has not come as far as to name its variables
    */
-  byte @Nullable [] initial(String variable) {
+  byte @Nullable [] initialValue(String variable) {
     Branch main;
     boolean begins;
     try (ShortLock _ = host.hold()) {
@@ -167,7 +167,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
       // Its code has asked for nothing yet, and is about to.
       begins =
-          main != null && main.incarnation().passed() == 0 && !main.isFinished() && main.busy() && !main.effects().occupiesThread();
+          main != null && main.incarnation().positionCount() == 0 && !main.isFinished() && main.isRunning() && !main.effects().occupiesBranchThread();
     }
     Variable<?> known = main == null ? null : main.scope().variable(variable);
     if (known == null && begins) {
@@ -182,13 +182,13 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    * @param recorded how many positions its journal has
    * @throws RefusedException with code {@code UNAVAILABLE} if this node has yet to go through the journal
    */
-  boolean hasJustBegun(long recorded) {
+  boolean hasJustStarted(long recorded) {
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
       if (incarnation == null || incarnation.branches().stream().anyMatch(branch -> branch.isFinished() || branch.hasWaited())) {
         return false;
       }
-      if (incarnation.passed() < recorded) {
+      if (incarnation.positionCount() < recorded) {
         throw unavailable("has just gone on as a new run");
       }
       return true;
@@ -209,7 +209,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     if (main == null) {
       return null;
     }
-    Type awaited = first ? main.journal().awaitedAs(signal) : null;
+    Type awaited = first ? main.journal().awaitedSignalType(signal) : null;
     BranchScope.Handler handler = main.scope().handler(signal);
     return awaited != null || handler == null || handler.update() ? awaited : handler.argument();
   }

@@ -55,16 +55,16 @@ final class Retention {
   }
 
   /** Prefetches the runs that the leader will probably delete next. */
-  void expiring(List<Command.Ref> runs) {
+  void prefetchExpiring(List<Command.RunRef> runs) {
     // The leader read them when it found them.
-    if (!services.proposer().leads()) {
-      services.runtime().background(() -> prefetch(runs));
+    if (!services.proposer().isLeader()) {
+      services.runtime().runInBackground(() -> prefetch(runs));
     }
   }
 
-  private void prefetch(List<Command.Ref> runs) {
+  private void prefetch(List<Command.RunRef> runs) {
     try {
-      services.reader().dueIndex().read(runs);
+      services.reader().dueIndex().prefetchForDeletion(runs);
     } catch (RuntimeException failed) {
       // Deleting them fails too, and stops the node.
       LOG.debug("node {} could not read expired runs", services.config().node(), failed);
@@ -78,7 +78,7 @@ final class Retention {
     private final ExpiryScan scan;
 
     /** The batch that followers were told to prefetch. */
-    private List<Command.Ref> announced = List.of();
+    private List<Command.RunRef> announced = List.of();
 
     private boolean scanning;
     private boolean passFoundRuns;
@@ -96,13 +96,13 @@ final class Retention {
     }
 
     void schedule(long delayMs) {
-      if (services.proposer().leads(term)) {
-        services.runtime().schedule(delayMs, () -> services.runtime().background(this::step));
+      if (services.proposer().isLeader(term)) {
+        services.runtime().schedule(delayMs, () -> services.runtime().runInBackground(this::step));
       }
     }
 
     private void step() {
-      if (!services.proposer().leads(term)) {
+      if (!services.proposer().isLeader(term)) {
         return;
       }
       try {
@@ -125,7 +125,7 @@ final class Retention {
           scheduleIdle();
         }
       } catch (RuntimeException failed) {
-        if (services.proposer().leads(term)) {
+        if (services.proposer().isLeader(term)) {
           LOG.warn("node {} could not scan for expired runs; it tries again in a minute", services.config().node(), failed);
           schedule(MAX_PASS_PAUSE_MS);
         }
@@ -150,7 +150,7 @@ final class Retention {
     private void proposeBatch() {
       // Runs end by the cluster's clock; this node's own may be wrong.
       long nowMs = services.clock().nowMs();
-      List<Command.Ref> next = List.of();
+      List<Command.RunRef> next = List.of();
       if (scanning) {
         ExpiryScan.Batch batch = scan.next(nowMs - periodMs, Math.clamp(credit, BASE_BATCH, MAX_BATCH));
         credit = Math.max(0, credit - batch.examined());
@@ -160,7 +160,7 @@ final class Retention {
       }
       if (!announced.isEmpty() || !next.isEmpty()) {
         // If the command is lost, the next pass finds the runs again.
-        services.proposer().propose(new Command.Forget(nowMs, nowMs - periodMs, true, announced, next));
+        services.proposer().propose(new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next));
       }
       announced = next;
     }

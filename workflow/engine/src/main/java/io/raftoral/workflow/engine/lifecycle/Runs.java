@@ -14,17 +14,17 @@ import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.cluster.Mandate;
+import io.raftoral.workflow.engine.cluster.ExecutionLease;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
-import io.raftoral.workflow.engine.limiter.Lingering;
-import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.limiter.LingerBuffer;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.EffectGuard;
-import io.raftoral.workflow.engine.replica.Laggards;
+import io.raftoral.workflow.engine.replica.ShadowWakeups;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
@@ -56,10 +56,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Runs {
   /** How many waiting runs are told at a time that this node is active. Meanwhile a change of roles has to wait. */
-  private static final int ACTIVATED_AT_ONCE = 500;
+  private static final int ACTIVATION_BATCH_SIZE = 500;
 
   /** How many replicas the apply thread finds without a search. A power of two. */
-  private static final int RECENT = 4_096;
+  private static final int HOST_CACHE_SIZE = 4_096;
 
   private static final long NANOS_PER_MS = 1_000_000;
 
@@ -70,18 +70,18 @@ public final class Runs {
   private final ConcurrentSkipListMap<Long, RunHost> hosts = new ConcurrentSkipListMap<>();
 
   /** Some of them by the last bits of their numbers: each step of a run looks for its replica twice. The apply thread's own. */
-  private final @Nullable RunHost[] recent = new RunHost[RECENT];
+  private final @Nullable RunHost[] hostCache = new RunHost[HOST_CACHE_SIZE];
 
   /** Runs that wait and have not heard yet that this node is active. Any thread. */
-  private final Queue<Long> unaware = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> pendingActivations = new ConcurrentLinkedQueue<>();
 
   private final RunMemory memory;
   private final SleepingRuns sleeping;
   private final Watchdog watchdog;
   private final Retention retention;
-  private final Gifts gifts;
-  private final Rehearsals rehearsals;
-  private final Rehearsals.KnownChanges changes = new Rehearsals.KnownChanges();
+  private final SlotHandoff slotHandoff;
+  private final VersionProbe versionProbe;
+  private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
   /** Number of the node that leads, as far as this one knows. */
   private volatile long leader;
@@ -101,38 +101,38 @@ public final class Runs {
       StateReader reader,
       NodeListener listener,
       GroupClock clock,
-      LatencyRecorder.All latencies,
+      LatencyRecorder.Composite latencies,
       String clusterId,
       CrashGuard crashGuard) {
     types = capabilities.types();
-    Lingering lingering = new Lingering(runtime);
+    LingerBuffer lingering = new LingerBuffer(runtime);
     services =
         new RunServices(
-            config, runtime, proposer, ownership, new EffectGuard(runtime, Mandate.of(group, ownership), config.leaseMarginMs()),
-            new Places(runtime, ownership, clock, capabilities, reader, lingering, config.busyEffects()),
-            new Laggards(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes,
+            config, runtime, proposer, ownership, new EffectGuard(runtime, ExecutionLease.of(group, ownership), config.leaseMarginMs()),
+            new EffectPermits(runtime, ownership, clock, capabilities, reader, lingering, config.permitCacheThreshold()),
+            new ShadowWakeups(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes,
             crashGuard);
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     sleeping = new SleepingRuns(services, hosts.values(), memory);
     watchdog = new Watchdog(services, hosts.values());
     retention = new Retention(services);
-    gifts = new Gifts(services, hosts.values());
-    rehearsals = new Rehearsals(services, sleeping);
+    slotHandoff = new SlotHandoff(services, hosts.values());
+    versionProbe = new VersionProbe(services, sleeping);
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
 
   /** Begins the runs that were awake when the node started. They begin passive and go through their journals. */
-  public void begin(Map<RunInfo, RunHead> awake) {
-    services.places().restored();
-    awake.forEach(this::begin);
+  public void startReplicas(Map<RunInfo, RunHead> awake) {
+    services.permits().reconcileWithState();
+    awake.forEach(this::startReplica);
   }
 
-  private void begin(RunInfo info, RunHead head) {
+  private void startReplica(RunInfo info, RunHead head) {
     RunHost host = new RunHost(services, info, head, new RunCode(services, info), services.ownership().epoch(info.ownerSlot()), sleeping, watchdog);
     hosts.put(info.run(), host);
-    recent[(int) info.run() & RECENT - 1] = host;
-    host.begin(memory);
+    hostCache[(int) info.run() & HOST_CACHE_SIZE - 1] = host;
+    host.start(memory);
   }
 
   /** This node has caught up with the log after its start, so the runs that are still open get their shadows. Any thread. */
@@ -142,23 +142,23 @@ public final class Runs {
     services.crashGuard().forgetFinished(services.reader());
   }
 
-  private @Nullable RunHost applying(long run) {
-    int at = (int) run & RECENT - 1;
-    RunHost host = recent[at];
+  private @Nullable RunHost cachedHost(long run) {
+    int at = (int) run & HOST_CACHE_SIZE - 1;
+    RunHost host = hostCache[at];
     if (host == null || host.info().run() != run) {
       host = hosts.get(run);
-      recent[at] = host;
+      hostCache[at] = host;
     }
     return host;
   }
 
-  private @Nullable RunHost forget(long run) {
-    recent[(int) run & RECENT - 1] = null;
+  private @Nullable RunHost removeHost(long run) {
+    hostCache[(int) run & HOST_CACHE_SIZE - 1] = null;
     return hosts.remove(run);
   }
 
   /** What a variable of an open run holds before it is assigned, as JSON; null if this node cannot tell. Any thread. */
-  public byte @Nullable [] initial(long run, String variable) {
+  public byte @Nullable [] initialValue(long run, String variable) {
     RunHost host = hosts.get(run);
     if (host != null && isQueued(host)) {
       throw new RefusedException(
@@ -171,7 +171,7 @@ public final class Runs {
           "node " + services.config().node() + " does not execute workflow \"" + host.info().workflowId()
               + "\" now, because it is recovering or in safe mode; try again");
     }
-    return host == null ? null : live(host).initial(variable);
+    return host == null ? null : liveView(host).initialValue(variable);
   }
 
   private boolean isWithheld(RunHost host) {
@@ -190,9 +190,9 @@ public final class Runs {
    * @param recorded how many positions its journal has
    * @throws RefusedException with code {@code UNAVAILABLE} if this node will know in a moment
    */
-  public boolean hasJustBegun(long run, long recorded) {
+  public boolean hasJustStarted(long run, long recorded) {
     RunHost host = hosts.get(run);
-    return host != null && (recorded == 0 && isQueued(host) || live(host).hasJustBegun(recorded));
+    return host != null && (recorded == 0 && isQueued(host) || liveView(host).hasJustStarted(recorded));
   }
 
   /**
@@ -202,13 +202,13 @@ public final class Runs {
    */
   public @Nullable Type signalType(RunInfo info, String signal, boolean first) {
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
-    Type declared = type == null ? null : declaredSignal(type, signal);
+    Type declared = type == null ? null : declaredSignalType(type, signal);
     RunHost host = declared == null ? hosts.get(info.run()) : null;
-    return host == null ? declared : live(host).signalType(signal, first);
+    return host == null ? declared : liveView(host).signalType(signal, first);
   }
 
   /** As what the code of a type says that it reads a signal; null if it does not say. */
-  public static @Nullable Type declaredSignal(WorkflowType<?, ?> type, String signal) {
+  public static @Nullable Type declaredSignalType(WorkflowType<?, ?> type, String signal) {
     return type.code() instanceof SignalTypes known ? known.signalType(signal) : null;
   }
 
@@ -216,112 +216,112 @@ public final class Runs {
   public void applied(Applied event) {
     switch (event) {
       case Applied.Started started -> {
-        if (started.created() && !started.waits()) {
-          begin(started.info(), RunHead.NEW);
+        if (started.created() && !started.queued()) {
+          startReplica(started.info(), RunHead.NEW);
         }
       }
       case Applied.Advanced advanced -> {
-        RunHost host = applying(advanced.info().run());
+        RunHost host = cachedHost(advanced.info().run());
         if (host != null) {
-          host.advanced(advanced.branch(), advanced.author(), advanced.entries(), advanced.head());
+          host.onOutcomesApplied(advanced.branch(), advanced.author(), advanced.entries(), advanced.head());
         }
       }
       case Applied.IntentHeld held -> {
-        RunHost host = applying(held.info().run());
+        RunHost host = cachedHost(held.info().run());
         if (host != null) {
-          host.intentHeld(held.branch(), held.author(), held.position());
+          host.onIntentApplied(held.branch(), held.author(), held.position());
         }
       }
       case Applied.Rejected rejected -> {
-        RunHost host = applying(rejected.run());
+        RunHost host = cachedHost(rejected.run());
         if (host != null) {
-          host.rejected(rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
+          host.onProposalRejected(rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
         }
       }
-      case Applied.Rested rested -> {
-        RunHost host = applying(rested.info().run());
-        if (host != null && host.rested()) {
-          forget(rested.info().run());
+      case Applied.FellAsleep rested -> {
+        RunHost host = cachedHost(rested.info().run());
+        if (host != null && host.tryCloseForSleep()) {
+          removeHost(rested.info().run());
         }
-        sleeping.rested(rested.wakeMs());
+        sleeping.onRunAsleep(rested.wakeMs());
       }
       case Applied.Woken woken -> {
         // A replica that could not be forgotten is still there.
         if (!hosts.containsKey(woken.info().run())) {
-          begin(woken.info(), woken.head());
+          startReplica(woken.info(), woken.head());
         }
       }
-      case Applied.Changed changed -> {
-        RunHost host = applying(changed.info().run());
+      case Applied.RequestsChanged changed -> {
+        RunHost host = cachedHost(changed.info().run());
         if (host != null) {
-          host.changed(changed.asks());
+          host.onRequestsChanged(changed.requests());
         }
       }
-      case Applied.Reported reported -> {
-        RunHost host = applying(reported.run());
+      case Applied.ProgressReported reported -> {
+        RunHost host = cachedHost(reported.run());
         if (host != null) {
-          host.reported(reported.branch(), reported.atMs());
+          host.onProgressReported(reported.branch(), reported.atMs());
         }
       }
-      case Applied.ChildOver over -> {
-        RunHost host = applying(over.parent().run());
+      case Applied.ChildEnded over -> {
+        RunHost host = cachedHost(over.parent().run());
         if (host != null) {
-          host.childOver(over.child());
+          host.onChildEnded(over.child());
         }
       }
-      case Applied.Owned owned -> {
+      case Applied.OwnersChanged owned -> {
         boolean onlyMarks = owned.owners().version() == services.ownership().owners().version();
-        services.ownership().owners(owned.owners());
+        services.ownership().onTableChanged(owned.owners());
         if (!onlyMarks) {
           ownershipChanged();
         }
       }
-      case Applied.Expiring expiring -> retention.expiring(expiring.runs());
+      case Applied.Expiring expiring -> retention.prefetchExpiring(expiring.runs());
       case Applied.Removed removed -> {}
-      case Applied.Requested requested -> {}
+      case Applied.RequestHandled requested -> {}
       case Applied.Announced announced -> {}
-      case Applied.Raised raised -> {}
-      case Applied.Rescheduled rescheduled -> {}
-      case Applied.Answered answered -> {}
+      case Applied.FormatRaised raised -> {}
+      case Applied.ScheduleChanged rescheduled -> {}
+      case Applied.UpdateAnswered answered -> {}
       case Applied.QueueDue due -> {}
-      case Applied.HolderSeen seen -> services.places().hear(seen.holder(), seen);
-      case Applied.PlaceGiven given -> services.places().hear(given.holder(), given);
-      case Applied.PlacesLost lost -> services.places().hear(lost.holder(), lost);
-      case Applied.TurnsKept kept -> services.places().kept(kept, hosts.containsKey(kept.run()));
-      case Applied.LendingChanged changed -> services.places().hear(changed);
+      case Applied.HolderHeartbeat seen -> services.permits().enqueueEvent(seen.holder(), seen);
+      case Applied.PermitDecision given -> services.permits().enqueueEvent(given.holder(), given);
+      case Applied.PermitsRevoked lost -> services.permits().enqueueEvent(lost.holder(), lost);
+      case Applied.WaitersParked kept -> services.permits().onPositionsKept(kept, hosts.containsKey(kept.run()));
+      case Applied.PermitReuseChanged changed -> services.permits().enqueueEvent(changed);
       case Applied.Ended ended -> {
-        services.places().ended(ended.info().run());
+        services.permits().onRunEnded(ended.info().run());
         services.crashGuard().forget(ended.info().run());
-        RunHost host = forget(ended.info().run());
+        RunHost host = removeHost(ended.info().run());
         if (host != null) {
-          host.ended();
+          host.onRunEnded();
         }
       }
     }
   }
 
   /** All that follows from the last entries was {@linkplain #applied told}. */
-  public void appliedAll() {
-    services.places().heed();
+  public void onBatchApplied() {
+    services.permits().processEvents();
   }
 
   /** What was applied last has changed a run, which has this revision now. */
-  public void revised(long run, long revision) {
-    RunHost host = applying(run);
+  public void setRevision(long run, long revision) {
+    RunHost host = cachedHost(run);
     if (host != null) {
-      host.revision(revision);
+      host.setRevision(revision);
     }
   }
 
   /** That node leads, as far as this one knows. */
-  public void leads(long node) {
+  public void setLeader(long node) {
     leader = node;
   }
 
   /** This node leads and has applied an entry of its own term. */
   public void activate(long term) {
-    services.proposer().active(term);
-    services.ownership().leads(term);
+    services.proposer().setLeaderTerm(term);
+    services.ownership().setLeaderTerm(term);
     ownershipChanged();
     sleeping.activate();
     retention.activate(term);
@@ -329,53 +329,53 @@ public final class Runs {
 
   /** Other processes act for some runs from now on: those for which this one does may go on where their journals end. */
   public void ownershipChanged() {
-    unaware.clear();
+    pendingActivations.clear();
     hosts.forEach(
         (run, host) -> {
-          if (!host.acts(true)) {
-            unaware.add(run);
+          if (!host.refreshOwnership(true)) {
+            pendingActivations.add(run);
           }
         });
-    activateMore();
-    services.places().ownershipChanged();
-    services.lease().ownershipChanged();
+    scheduleActivationBatch();
+    services.permits().onOwnershipChanged();
+    services.effectGuard().onOwnershipChanged();
     // Effects that were held back begin again only where this process still acts.
-    gifts.ownershipChanged();
-    if (services.ownership().owners().inForce() && services.ownership().acts()) {
+    slotHandoff.ownershipChanged();
+    if (services.ownership().owners().isInEffect() && services.ownership().ownsAnyWorkflows()) {
       // There may be more to give: a new cluster shares its work at once.
-      services.ownership().permit().askNow(answered -> {});
+      services.ownership().lease().renewNow(answered -> {});
     }
-    sleeping.waits();
+    sleeping.scheduleSweep();
   }
 
   /**
    * Runs that wait for a time, a signal or a child hear of it afterwards, some at a time and on a thread that is queued behind
    * those which were woken before: so it does not matter to a run that works how many others sleep when a leader dies.
    */
-  private void activateMore() {
-    if (!unaware.isEmpty()) {
-      var _ = services.runtime().spawn("activation", this::activateSlice);
+  private void scheduleActivationBatch() {
+    if (!pendingActivations.isEmpty()) {
+      var _ = services.runtime().spawn("activation", this::activateBatch);
     }
   }
 
-  private void activateSlice() {
-    for (int told = 0; told < ACTIVATED_AT_ONCE; told++) {
-      Long run = unaware.poll();
+  private void activateBatch() {
+    for (int told = 0; told < ACTIVATION_BATCH_SIZE; told++) {
+      Long run = pendingActivations.poll();
       if (run == null) {
         return;
       }
       RunHost host = hosts.get(run);
       if (host != null) {
-        host.acts(false);
+        host.refreshOwnership(false);
       }
     }
-    activateMore();
+    scheduleActivationBatch();
   }
 
   /** This node does not lead any more. */
   public void deactivate() {
-    services.proposer().active(Proposer.PASSIVE);
-    services.ownership().leads(Ownership.PASSIVE);
+    services.proposer().setLeaderTerm(Proposer.PASSIVE);
+    services.ownership().setLeaderTerm(Ownership.PASSIVE);
     ownershipChanged();
   }
 
@@ -384,26 +384,26 @@ public final class Runs {
    * are let go.
    */
   public void restored(Map<RunInfo, RunHead> awake) {
-    rehearsals.clear();
+    versionProbe.clear();
     Map<Long, RunHost> before = new TreeMap<>(hosts);
     awake.forEach(
         (info, head) -> {
           RunHost host = before.remove(info.run());
           if (host == null) {
-            begin(info, head);
+            startReplica(info, head);
           } else {
-            host.restored(head);
+            host.onSnapshotRestored(head);
           }
         });
     before.forEach(
         (run, host) -> {
-          forget(run);
-          host.removed();
+          removeHost(run);
+          host.closeAndDiscard();
         });
     if (!services.crashGuard().isRecovering()) {
       services.crashGuard().forgetFinished(services.reader());
     }
-    services.places().restored();
+    services.permits().reconcileWithState();
   }
 
   /**
@@ -412,13 +412,13 @@ public final class Runs {
    * @param abandon leaves threads where they are, as if the process had died
    */
   public void stop(boolean abandon) {
-    services.proposer().active(Proposer.PASSIVE);
+    services.proposer().setLeaderTerm(Proposer.PASSIVE);
     services.crashGuard().stop(abandon);
-    unaware.clear();
+    pendingActivations.clear();
     watchdog.stop();
     memory.stop();
-    rehearsals.stop(abandon);
-    services.places().stop();
+    versionProbe.stop(abandon);
+    services.permits().stop();
     hosts.values().forEach(host -> host.stop(abandon));
   }
 
@@ -426,26 +426,26 @@ public final class Runs {
 
   /** The state could not be read. If that was for a workflow's code, it is not to hear of it: the fault is this node's. */
   public static void readFailed(StorageException failure) {
-    Branch.readFailed(failure);
+    Branch.abortCurrentOnReadFailure(failure);
   }
 
   /** Rule <b>Transfer</b>: stops the effects of this activation for good. Returns its term, 0 if there is none. */
-  public long handOver() {
-    long term = services.proposer().ledTerm();
+  public long prepareLeadershipTransfer() {
+    long term = services.proposer().leaderTerm();
     // Where workflows have owners, effects do not rest on the leader's lease.
-    if (term != Proposer.PASSIVE && !services.ownership().owners().inForce()) {
-      services.lease().handOver(term);
+    if (term != Proposer.PASSIVE && !services.ownership().owners().isInEffect()) {
+      services.effectGuard().stopForLeadershipTransfer(term);
     }
     return term;
   }
 
   /** Stops all effects for good: the node is about to close. */
   public void stopEffects() {
-    services.places().leaving();
-    if (services.ownership().owners().inForce()) {
-      services.lease().stop();
+    services.permits().beginShutdown();
+    if (services.ownership().owners().isInEffect()) {
+      services.effectGuard().stop();
     } else {
-      var _ = handOver();
+      var _ = prepareLeadershipTransfer();
     }
   }
 
@@ -458,44 +458,44 @@ public final class Runs {
    *
    * @return whether they are
    */
-  public boolean drained() {
+  public boolean tryDrain() {
     Ownership ownership = services.ownership();
     boolean shared = ownership.isShared();
-    services.lease().drain(shared);
-    services.places().leaving();
-    boolean busy = ownership.acts() && hosts.values().stream().anyMatch(shared ? RunHost::hasEffectUnderWay : RunHost::owesOutcome);
-    if (!ownership.owners().inForce()) {
+    services.effectGuard().drain(shared);
+    services.permits().beginShutdown();
+    boolean busy = ownership.ownsAnyWorkflows() && hosts.values().stream().anyMatch(shared ? RunHost::hasEffectInFlight : RunHost::hasAtMostOnceInFlight);
+    if (!ownership.owners().isInEffect()) {
       return !busy;
     }
-    ownership.permit().close(busy);
-    return !busy && ownership.permit().isUnwanted(ownership.acts());
+    ownership.lease().beginShutdown(busy);
+    return !busy && ownership.lease().canExit(ownership.ownsAnyWorkflows());
   }
 
   /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
-  public void give(Holder to, int slots, BitSet of) {
-    gifts.give(to, slots, of);
+  public void handOffSlots(Holder to, int maxSlots, BitSet candidates) {
+    slotHandoff.handOff(to, maxSlots, candidates);
   }
 
   /** The cluster has this id. Said before any run moves that began with it. */
-  public void clusterId(String known) {
+  public void setClusterId(String known) {
     services.clusterId().set(known);
   }
 
   /** From now on, {@code told} brings reports of replicas that have diverged to the leader. It must be quick: a run's lock is held. */
-  public void reportDivergences(Consumer<Request.Diverged> told) {
-    watchdog.reportDivergences(told);
+  public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
+    watchdog.setDivergenceReporter(reporter);
   }
 
   /** How many replicas have done something else than was recorded, since the node began. */
-  public long divergences() {
-    return watchdog.diverged();
+  public long divergenceCount() {
+    return watchdog.divergenceCount();
   }
 
   /** What keeps the replica of a run from going on here, or null. */
   public @Nullable RunProblem problem(long run) {
     RunHost host = hosts.get(run);
-    RunProblem problem = host == null ? null : live(host).problem();
-    if (host != null && problem == null && services.crashGuard().isSafeMode() && live(host).state() == RunReplica.State.ACTIVE) {
+    RunProblem problem = host == null ? null : liveView(host).problem();
+    if (host != null && problem == null && services.crashGuard().isSafeMode() && liveView(host).state() == RunReplica.State.ACTIVE) {
       return RunProblem.of(
           RunProblem.Kind.ENGINE_FAILURE,
           "its owner, node " + services.config().node() + ", is in safe mode; restart the node without safe mode to resume the run");
@@ -519,24 +519,24 @@ public final class Runs {
     }
     try (ShortLock _ = host.hold()) {
       List<RunActivity> unloaded = host.residency().activities();
-      return unloaded.isEmpty() || host.blockage().isBlocked() ? live(host).activities(limit) : unloaded.stream().limit(limit).toList();
+      return unloaded.isEmpty() || host.blockage().isBlocked() ? liveView(host).activities(limit) : unloaded.stream().limit(limit).toList();
     }
   }
 
   /** Whether this node lacks the code of a run because others have it, one of which acts for the run. */
-  public boolean leavesToOthers(RunInfo run) {
-    Holder owner = services.ownership().owners().holder(run.ownerSlot());
+  public boolean isCodeOnlyElsewhere(RunInfo run) {
+    Holder owner = services.ownership().owners().owner(run.ownerSlot());
     return run.ownerSlot() != run.slot() && types.find(run.type(), run.version()) == null && owner != null && !owner.equals(Holder.NOBODY);
   }
 
   /** Which way an open run goes at a changed place of its code; null if that is not known yet, and to be asked again in a moment. */
-  public @Nullable ChangedWay way(RunInfo run, String changeId) {
-    return rehearsals.way(run, changeId);
+  public @Nullable ChangePath probeChangePath(RunInfo run, String changeId) {
+    return versionProbe.probe(run, changeId);
   }
 
   /** Whoever asks for this run again is to hear the newest. */
-  public void forgetWay(long run, String changeId) {
-    rehearsals.forget(run, changeId);
+  public void invalidateChangePath(long run, String changeId) {
+    versionProbe.invalidate(run, changeId);
   }
 
   /**
@@ -544,7 +544,7 @@ public final class Runs {
    *
    * @throws RefusedException with code {@code BAD_REQUEST}
    */
-  public void checkKnowsChange(String changeId) {
+  public void requireKnownChangeId(String changeId) {
     if (!changes.has(changeId)) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
@@ -557,20 +557,20 @@ public final class Runs {
   /** The threads that work for a run here, at most {@code limit}; none unless it is active here. */
   public List<RunThread> threads(long run, int limit) {
     RunHost host = hosts.get(run);
-    return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE ? List.of() : live(host).threads(limit);
+    return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE ? List.of() : liveView(host).threads(limit);
   }
 
-  private LiveRun live(RunHost host) {
-    Holder owner = services.ownership().owners().holder(host.info().ownerSlot());
+  private LiveRun liveView(RunHost host) {
+    Holder owner = services.ownership().owners().owner(host.info().ownerSlot());
     boolean here = services.ownership().epoch(host.info().ownerSlot()) != Ownership.PASSIVE;
-    String node = here ? services.config().node() : services.capabilities().name(owner == null ? leader : owner.node());
+    String node = here ? services.config().node() : services.capabilities().nodeName(owner == null ? leader : owner.node());
     return new LiveRun(host, services, node);
   }
 
   /** What this node does about a run that is open; null if it does nothing, as the run sleeps. */
   public RunReplica.@Nullable State state(long run) {
     RunHost host = hosts.get(run);
-    return host == null ? null : live(host).state();
+    return host == null ? null : liveView(host).state();
   }
 
   /**
@@ -579,22 +579,22 @@ public final class Runs {
    *
    * @return whether there was a problem to decide about
    */
-  public boolean decide(long run, boolean again) {
-    if (again) {
+  public boolean resolveBlocked(long run, boolean rebuild) {
+    if (rebuild) {
       services.crashGuard().release(run);
     }
     RunHost host = hosts.get(run);
-    return host != null && host.decide(again);
+    return host != null && host.unblock(rebuild);
   }
 
   /** How many runs have a thread here that does not come out of the workflow's code. */
-  public long stuck() {
-    return watchdog.stuck();
+  public long stuckCount() {
+    return watchdog.stuckCount();
   }
 
   /** How many replicas cannot go on here. */
-  public long blocked() {
-    return watchdog.blocked();
+  public long blockedCount() {
+    return watchdog.blockedCount();
   }
 
   /** For how long the first of them has not gone on, in milliseconds; 0 if there is none. */
@@ -619,22 +619,22 @@ public final class Runs {
   }
 
   /** How many runs have a replica in memory. */
-  public int awake() {
+  public int awakeCount() {
     return hosts.size();
   }
 
   /** How many bodies of effects run here after their workflows have stopped waiting. */
-  public int leftEffects() {
-    return services.lease().left();
+  public int abandonedEffects() {
+    return services.effectGuard().abandonedCount();
   }
 
   /** How many effects run here. */
   public int effectsInFlight() {
-    return services.lease().running();
+    return services.effectGuard().runningCount();
   }
 
   /** For how long the oldest of them runs, in milliseconds; 0 if there is none. */
   public long oldestEffectMs() {
-    return services.lease().oldestNanos() / NANOS_PER_MS;
+    return services.effectGuard().oldestEffectAgeNanos() / NANOS_PER_MS;
   }
 }

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.lifecycle;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Residency;
@@ -40,19 +40,19 @@ public final class SleepingRuns {
   static final long MAX_WAKE_AHEAD_MS = 1_000;
 
   /** How many runs are woken at a time. */
-  static final int MAX_WAKING = 2_000;
+  static final int WAKE_BATCH_SIZE = 2_000;
 
   /** How soon the index is looked at again while there is something due in it. */
-  static final long AGAIN_MS = 200;
+  static final long RECHECK_MS = 200;
 
   /** How many runs are laid to sleep at a time: those that work share the log and the processor with them. */
-  static final int MAX_RESTING = 200;
+  static final int SLEEP_BATCH_SIZE = 200;
 
   /** Of how many branches is kept what they wait for while their run sleeps. */
-  public static final int MAX_KEPT = 10;
+  public static final int MAX_STORED_ACTIVITIES = 10;
 
   /** How many effects of a run that sleeps may wait for places. Each that gets its own wakes all branches, and rewrites the list of turns. */
-  private static final int MAX_TURNS = 100;
+  private static final int MAX_AWAITED_PERMITS = 100;
 
   /** How soon idle threads are looked at again at the earliest, and the next part of many. */
   private static final long MIN_SWEEP_MS = 20;
@@ -72,7 +72,7 @@ public final class SleepingRuns {
   private final AtomicBoolean checking = new AtomicBoolean();
 
   /** No sleeping run is to be woken before this. Any number of runs may be added, so it only ever moves back. */
-  private volatile long earliestMs = Long.MIN_VALUE;
+  private volatile long earliestWakeMs = Long.MIN_VALUE;
 
   SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
     this.services = services;
@@ -84,17 +84,17 @@ public final class SleepingRuns {
 
   /** This node became active: whatever sleeps is its business now. */
   void activate() {
-    earliestMs = Long.MIN_VALUE;
+    earliestWakeMs = Long.MIN_VALUE;
     scheduleCheck(0);
-    waits();
+    scheduleSweep();
   }
 
   // ---------------------------------------------------------------------------------------------- to sleep
 
   /** A thread begins to wait. Any thread, with a run's lock held. */
-  public void waits() {
-    if (services.ownership().acts() && sweeping.compareAndSet(false, true)) {
-      services.runtime().pulse(Math.max(MIN_SWEEP_MS, settings.idleMs()), this::sweep);
+  public void scheduleSweep() {
+    if (services.ownership().ownsAnyWorkflows() && sweeping.compareAndSet(false, true)) {
+      services.runtime().schedulePoll(Math.max(MIN_SWEEP_MS, settings.idleMs()), this::sweep);
     }
   }
 
@@ -106,51 +106,51 @@ public final class SleepingRuns {
   /**
    * One part of a sweep.
    *
-   * @param left who was not looked at yet
+   * @param remaining who was not looked at yet
    * @param found whether another one waits
    */
-  private void sweep(Iterator<RunHost> left, boolean found) {
-    if (!services.ownership().acts()) {
+  private void sweep(Iterator<RunHost> remaining, boolean found) {
+    if (!services.ownership().ownsAnyWorkflows()) {
       return;
     }
     long nowMs = services.clock().nowMs();
     boolean again = found;
     int resting = 0;
-    while (left.hasNext() && resting < MAX_RESTING) {
-      RunHost host = left.next();
-      Idle idle = idle(host, settings.minSleepMs());
+    while (remaining.hasNext() && resting < SLEEP_BATCH_SIZE) {
+      RunHost host = remaining.next();
+      IdleState idle = idleState(host, settings.minSleepMs());
       if (idle == null) {
         continue;
       }
       again = true;
       if (idle.nanos() >= settings.idleMs() * NANOS_PER_MS) {
-        propose(host, idle, nowMs);
+        proposeSleep(host, idle, nowMs);
         resting++;
       }
     }
-    if (left.hasNext()) {
+    if (remaining.hasNext()) {
       boolean foundSoFar = again;
-      services.runtime().pulse(MIN_SWEEP_MS, () -> sweep(left, foundSoFar));
+      services.runtime().schedulePoll(MIN_SWEEP_MS, () -> sweep(remaining, foundSoFar));
     } else if (again) {
-      waits();
+      scheduleSweep();
     }
   }
 
   /** Proposes that a run sleeps now, because memory is short. Returns false if it cannot sleep. */
-  public boolean proposeEarly(RunHost host) {
-    Idle idle = idle(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
+  public boolean tryProposeEarlySleep(RunHost host) {
+    IdleState idle = idleState(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
     if (idle != null) {
-      propose(host, idle, services.clock().nowMs());
+      proposeSleep(host, idle, services.clock().nowMs());
     }
     return idle != null;
   }
 
   /** If the proposal is refused, the next look finds the run as it was. */
-  private void propose(RunHost host, Idle idle, long nowMs) {
+  private void proposeSleep(RunHost host, IdleState idle, long nowMs) {
     services.propose(
-        new Command.Rest(
+        new Command.Sleep(
             nowMs, host.info().run(), host.info().slot(), idle.epoch(), idle.revision(), idle.untilMs(), activities(host),
-            services.ownership().self(), idle.places()));
+            services.ownership().self(), idle.awaitedPermits()));
   }
 
   /**
@@ -160,48 +160,48 @@ public final class SleepingRuns {
    * @param untilMs for which time; {@code RunHead.NEVER} if for none
    * @param revision of the run: if it changes, its threads have something to look at
    * @param epoch on whose behalf this process acts for it
-   * @param places for which its effects wait
+   * @param awaitedPermits for which its effects wait
    */
-  private record Idle(long nanos, long untilMs, long revision, long epoch, List<Long> places) {}
+  private record IdleState(long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
 
   /** How all threads of a run wait; null if they do not, or not for long enough. */
-  private @Nullable Idle idle(RunHost host, long minSleepMs) {
+  private @Nullable IdleState idleState(RunHost host, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
       Residency.Suspension suspension = host.residency().suspension();
       if (suspension != null) {
         long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
-        return idle(host, minSleepMs, services.runtime().nanoTime() - suspension.sinceNanos(), wakeMs, List.of());
+        return idleState(host, minSleepMs, services.runtime().nanoTime() - suspension.sinceNanos(), wakeMs, List.of());
       }
       Incarnation incarnation = host.incarnation();
-      if (!host.isActive() || incarnation == null || host.isOver() || !incarnation.allConfirmed()) {
+      if (!host.isActive() || incarnation == null || host.isClosed() || !incarnation.allConfirmed()) {
         return null;
       }
       long nowNanos = services.runtime().nanoTime();
       long untilMs = host.info().origin().deadlineMs();
       long idleNanos = Long.MAX_VALUE;
-      if (incarnation.branches().stream().filter(branch -> branch.effects().awaited() != null).count() > MAX_TURNS) {
+      if (incarnation.branches().stream().filter(branch -> branch.effects().awaitedPermit() != null).count() > MAX_AWAITED_PERMITS) {
         return null;
       }
-      List<Long> places = new ArrayList<>();
+      List<Long> awaitedPermits = new ArrayList<>();
       for (Branch branch : incarnation.branches()) {
         if (!branch.isFinished()) {
           if (branch.idleUntilMs() == Branch.NOT_IDLE) {
             return null;
           }
-          Places.Asked awaited = branch.effects().awaited();
-          if (awaited != null && !awaited.isToCome(places)) {
+          EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
+          if (awaited != null && !awaited.prepareToSuspend(awaitedPermits)) {
             return null;
           }
           untilMs = Math.min(untilMs, branch.idleUntilMs());
-          idleNanos = Math.min(idleNanos, nowNanos - branch.movedNanos());
+          idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
         }
       }
-      return idle(host, minSleepMs, idleNanos, untilMs, places);
+      return idleState(host, minSleepMs, idleNanos, untilMs, awaitedPermits);
     }
   }
 
-  private @Nullable Idle idle(RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> places) {
-    return untilMs - services.clock().nowMs() < minSleepMs ? null : new Idle(idleNanos, untilMs, host.revision(), host.activeEpoch(), places);
+  private @Nullable IdleState idleState(RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
+    return untilMs - services.clock().nowMs() < minSleepMs ? null : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
   }
 
   /** What a run waits for: that could not be told once its threads are gone. Release 0.1.0 would not keep it. */
@@ -210,25 +210,25 @@ public final class SleepingRuns {
       return List.of();
     }
     try (ShortLock _ = host.hold()) {
-      return host.residency().suspension() != null ? host.residency().activities() : new LiveRun(host, services, "").activities(MAX_KEPT);
+      return host.residency().suspension() != null ? host.residency().activities() : new LiveRun(host, services, "").activities(MAX_STORED_ACTIVITIES);
     }
   }
 
   // ---------------------------------------------------------------------------------------------- to wake
 
   /** A run sleeps from now on. */
-  void rested(long wakeMs) {
-    if (wakeMs < earliestMs) {
-      earliestMs = wakeMs;
+  void onRunAsleep(long wakeMs) {
+    if (wakeMs < earliestWakeMs) {
+      earliestWakeMs = wakeMs;
     }
-    if (wakeMs != RunHead.NEVER && services.proposer().leads()) {
+    if (wakeMs != RunHead.NEVER && services.proposer().isLeader()) {
       scheduleCheck(delayMs());
     }
   }
 
   private long delayMs() {
     long nowMs = services.clock().nowMs();
-    long earliest = earliestMs;
+    long earliest = earliestWakeMs;
     return earliest <= nowMs ? 0 : Math.clamp(earliest - nowMs - wakeAheadMs, 0, services.runtime().longestWaitMs());
   }
 
@@ -239,52 +239,52 @@ public final class SleepingRuns {
   }
 
   private void check() {
-    if (!services.proposer().leads()) {
+    if (!services.proposer().isLeader()) {
       checking.set(false);
-    } else if (earliestMs > services.clock().nowMs() + wakeAheadMs) {
+    } else if (earliestWakeMs > services.clock().nowMs() + wakeAheadMs) {
       checking.set(false);
       scheduleCheck(delayMs());
     } else if (!memory.allowsWaking()) {
       checking.set(false);
-      scheduleCheck(AGAIN_MS);
+      scheduleCheck(RECHECK_MS);
     } else {
-      services.runtime().background(this::wakeDue);
+      services.runtime().runInBackground(this::wakeDue);
     }
   }
 
   /** Reads the store, so it runs in the background. */
   private void wakeDue() {
-    if (!services.proposer().leads()) {
+    if (!services.proposer().isLeader()) {
       checking.set(false);
       return;
     }
     try {
-      wake();
+      proposeWakeups();
     } catch (RuntimeException failed) {
       checking.set(false);
-      if (services.proposer().leads()) {
+      if (services.proposer().isLeader()) {
         // The next write to the store fails too, and stops the node.
         LOG.warn("node {} could not look for sleeping runs", services.config().node(), failed);
       }
     }
   }
 
-  private void wake() {
+  private void proposeWakeups() {
     long untilMs = services.clock().nowMs() + wakeAheadMs + 1;
     // Set before reading: a run that is laid to sleep meanwhile moves it back.
-    earliestMs = RunHead.NEVER;
-    List<DueIndex.Sleeping> due = services.reader().dueIndex().asleep(untilMs, memory.limitWaking(MAX_WAKING));
-    for (DueIndex.Sleeping run : due) {
+    earliestWakeMs = RunHead.NEVER;
+    List<DueIndex.SleepingRun> due = services.reader().dueIndex().runsToWake(untilMs, memory.limitWaking(WAKE_BATCH_SIZE));
+    for (DueIndex.SleepingRun run : due) {
       services.proposer().propose(new Command.Wake(services.clock().nowMs(), run.run(), run.slot()));
     }
     boolean more = !due.isEmpty();
     long next = more ? Long.MIN_VALUE : services.reader().dueIndex().nextWakeMs();
-    if (next < earliestMs) {
-      earliestMs = next;
+    if (next < earliestWakeMs) {
+      earliestWakeMs = next;
     }
     checking.set(false);
-    if (services.proposer().leads() && earliestMs != RunHead.NEVER) {
-      scheduleCheck(more ? AGAIN_MS : delayMs());
+    if (services.proposer().isLeader() && earliestWakeMs != RunHead.NEVER) {
+      scheduleCheck(more ? RECHECK_MS : delayMs());
     }
   }
 }

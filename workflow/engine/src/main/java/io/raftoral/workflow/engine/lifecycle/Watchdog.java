@@ -41,7 +41,7 @@ public final class Watchdog {
   private static final long NANOS_PER_MS = 1_000_000;
 
   /** How many reports of divergences are kept until they can be sent to the leader: runs begin before requests are served. */
-  private static final int MAX_EARLY = 1_000;
+  private static final int MAX_EARLY_REPORTS = 1_000;
 
   /** How much of a stack is reported. */
   private static final int MAX_FRAMES = 32;
@@ -53,7 +53,7 @@ public final class Watchdog {
   private volatile boolean stopped;
 
   /** How many runs have a thread here that does not come out of the workflow's code. */
-  private final AtomicLong stuck = new AtomicLong();
+  private final AtomicLong stuckCount = new AtomicLong();
 
   /** Since when replicas are blocked here, the first one first. Guarded by itself, also with a run's lock. */
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
@@ -62,7 +62,7 @@ public final class Watchdog {
 
   // Guarded by the first of them.
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
-  private @Nullable Consumer<Request.Diverged> cluster;
+  private @Nullable Consumer<Request.Diverged> divergenceReporter;
 
   public Watchdog(RunServices services, Collection<RunHost> hosts) {
     this.services = services;
@@ -89,10 +89,10 @@ public final class Watchdog {
     private @Nullable RunProblem stuckAt;
 
     /** Whether this replica was reported that goes on. */
-    private boolean differed;
+    private boolean divergenceReported;
 
     /** Whether the run is, or this replica: then nothing is noted any more, since it would never be counted out again. */
-    private boolean over;
+    private boolean ended;
 
     public Blockage(RunInfo info) {
       this.info = info;
@@ -110,7 +110,7 @@ public final class Watchdog {
 
     /** A branch begins to wait for the value codec. Must be followed by {@link #endKeyWait}. */
     public void beginKeyWait(PayloadException cause) {
-      if (branchesInKeyWait++ == 0 && !over) {
+      if (branchesInKeyWait++ == 0 && !ended) {
         keyWait = RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, cause.getMessage() + "; the run resumes when the key is available");
         String node = services.config().node();
         LOG.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
@@ -153,12 +153,12 @@ public final class Watchdog {
     /** The replica cannot go on. If its run is over, it holds nothing up. */
     public void block(RunProblem what) {
       if (what.kind() == RunProblem.Kind.DIVERGED) {
-        diverged(info, what);
+        reportDivergence(info, what);
       }
-      stuck(null);
+      updateStuck(null);
       String node = services.config().node();
       LOG.warn("{} is blocked on node {}: {}", info, node, what.message());
-      if (!over) {
+      if (!ended) {
         blocked = what;
         countAsBlocked();
       }
@@ -166,17 +166,17 @@ public final class Watchdog {
     }
 
     /** The replica goes on, though it would have done something else. Said once: its code may well do so again and again. */
-    public void differs(RunProblem what) {
-      if (!differed) {
-        differed = true;
+    public void reportNonBlockingDivergence(RunProblem what) {
+      if (!divergenceReported) {
+        divergenceReported = true;
         LOG.warn("{} on node {}: {}", info, services.config().node(), what.message());
-        diverged(info, what);
+        reportDivergence(info, what);
       }
     }
 
     /** It can, or need not. */
     public void clear() {
-      stuck(null);
+      updateStuck(null);
       if (blocked != null) {
         blocked = null;
         uncountIfResumed();
@@ -190,7 +190,7 @@ public final class Watchdog {
         keyWait = null;
         uncountIfResumed();
       }
-      over = true;
+      ended = true;
     }
 
     /**
@@ -198,24 +198,24 @@ public final class Watchdog {
      *
      * @return whether that is new
      */
-    public boolean stuck(@Nullable RunProblem found) {
+    public boolean updateStuck(@Nullable RunProblem found) {
       boolean before = stuckAt != null;
-      boolean now = found != null && !over;
+      boolean now = found != null && !ended;
       stuckAt = now ? found : null;
       if (before != now) {
-        stuck.addAndGet(now ? 1 : -1);
+        stuckCount.addAndGet(now ? 1 : -1);
       }
       return now && !before;
     }
   }
 
   /** How many runs have a thread here that does not come out of the workflow's code. */
-  public long stuck() {
-    return stuck.get();
+  public long stuckCount() {
+    return stuckCount.get();
   }
 
   /** How many replicas are blocked here. */
-  public int blocked() {
+  public int blockedCount() {
     synchronized (blockedSinceNanos) {
       return blockedSinceNanos.size();
     }
@@ -231,21 +231,21 @@ public final class Watchdog {
   }
 
   /** How many have done something else than was recorded, since the node began. */
-  long diverged() {
+  long divergenceCount() {
     return diverged.get();
   }
 
   /** From now on, {@code told} brings reports of divergences to the leader. */
-  void reportDivergences(Consumer<Request.Diverged> told) {
+  void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     synchronized (earlyReports) {
-      cluster = told;
-      earlyReports.forEach(told);
+      divergenceReporter = reporter;
+      earlyReports.forEach(reporter);
       earlyReports.clear();
     }
   }
 
   /** The cluster keeps divergences with the run: one that ends on other nodes would otherwise leave no trace of them. */
-  private void diverged(RunInfo info, RunProblem problem) {
+  private void reportDivergence(RunInfo info, RunProblem problem) {
     diverged.incrementAndGet();
     // Release 0.1.0 knows no such command.
     if (services.capabilities().format() != Format.FIRST) {
@@ -254,9 +254,9 @@ public final class Watchdog {
       UUID requestId = new UUID(services.runtime().randomLong(), services.runtime().randomLong());
       Request.Diverged report = new Request.Diverged(info.workflowId(), info.run(), divergence, requestId.toString());
       synchronized (earlyReports) {
-        if (cluster != null) {
-          cluster.accept(report);
-        } else if (earlyReports.size() < MAX_EARLY) {
+        if (divergenceReporter != null) {
+          divergenceReporter.accept(report);
+        } else if (earlyReports.size() < MAX_EARLY_REPORTS) {
           earlyReports.add(report);
         }
       }
@@ -264,9 +264,9 @@ public final class Watchdog {
   }
 
   /** A thread begins to run. Any thread, with a run's lock held. */
-  public void runs() {
+  public void scheduleCheck() {
     if (!scheduled.get() && !stopped && scheduled.compareAndSet(false, true)) {
-      services.runtime().schedule(Math.max(1, stuckAfterMs / 2), this::look);
+      services.runtime().schedule(Math.max(1, stuckAfterMs / 2), this::checkForStuckThreads);
     }
   }
 
@@ -274,7 +274,7 @@ public final class Watchdog {
     stopped = true;
   }
 
-  private void look() {
+  private void checkForStuckThreads() {
     scheduled.set(false);
     if (stopped) {
       return;
@@ -282,27 +282,27 @@ public final class Watchdog {
     long sinceNanos = services.runtime().nanoTime() - stuckAfterMs * NANOS_PER_MS;
     boolean again = false;
     for (RunHost host : hosts) {
-      again |= look(host, sinceNanos);
+      again |= checkForStuckThreads(host, sinceNanos);
     }
     if (again) {
-      runs();
+      scheduleCheck();
     }
   }
 
   /** Returns whether a thread of the run runs, or is about to. */
-  private boolean look(RunHost host, long sinceNanos) {
+  private boolean checkForStuckThreads(RunHost host, long sinceNanos) {
     boolean busy;
     StackTraceElement @Nullable [] stack;
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
       Collection<Branch> branches = incarnation == null ? List.of() : incarnation.branches();
-      busy = branches.stream().anyMatch(Branch::busy);
-      stack = busySince(branches, sinceNanos);
+      busy = branches.stream().anyMatch(Branch::isRunning);
+      stack = firstStuckStack(branches, sinceNanos);
     }
-    RunProblem problem = stack != null ? problem(host, stack) : null;
+    RunProblem problem = stack != null ? stuckProblem(host, stack) : null;
     boolean found;
     try (ShortLock _ = host.hold()) {
-      found = host.blockage().stuck(problem);
+      found = host.blockage().updateStuck(problem);
     }
     if (problem != null && found) {
       String node = services.config().node();
@@ -313,17 +313,17 @@ public final class Watchdog {
   }
 
   /** Where the first thread is that has been in the workflow's code for too long; null if none is. */
-  private static StackTraceElement @Nullable [] busySince(Collection<Branch> branches, long sinceNanos) {
+  private static StackTraceElement @Nullable [] firstStuckStack(Collection<Branch> branches, long sinceNanos) {
     StackTraceElement @Nullable [] first = null;
     // Every branch is inspected, so that each stuck thread gets its carrier replaced.
     for (Branch branch : branches) {
-      StackTraceElement @Nullable [] stack = branch.stuckSince(sinceNanos);
+      StackTraceElement @Nullable [] stack = branch.checkStuckSince(sinceNanos);
       first = first == null ? stack : first;
     }
     return first;
   }
 
-  private RunProblem problem(RunHost host, StackTraceElement[] stack) {
+  private RunProblem stuckProblem(RunHost host, StackTraceElement[] stack) {
     String line = ThreadStacks.location(stack);
     StackTraceElement[] shown = ThreadStacks.isInApplicationCode(stack) ? stack : ThreadStacks.fromApplicationFrame(stack);
     return new RunProblem(

@@ -10,69 +10,69 @@ import java.util.Map;
  * arrival order.
  *
  * <p>While the queue is full, most effects get their permit from the preceding effect, so a request to the group would
- * be wasted. Only the first effects send one, one request per {@value #PARTY} waiting effects, and each granted permit
+ * be wasted. Only the first effects send one, one request per {@value #BATCH_SIZE} waiting effects, and each granted permit
  * serves a batch of that size. The other effects <i>defer</i> their requests. When an effect with a pending request is
  * passed a permit, the first deferred effect <i>inherits</i> the request. Each process's share of the replicated queue
  * thus matches its share of the waiting effects.
  *
- * <p>An effect that has waited for {@link #HELD_NANOS} sends its request, or reports that it has inherited one, so
+ * <p>An effect that has waited for {@link #MAX_DEFERRAL_NANOS} sends its request, or reports that it has inherited one, so
  * that it becomes visible in the replicated queue.
  *
- * <p>Effects are identified by the numbers that {@link Places} assigns. All state is guarded by its lock.
+ * <p>Effects are identified by the numbers that {@link EffectPermits} assigns. All state is guarded by its lock.
  */
 final class WaitingEffects {
   /** The number of effects that share one request. */
-  static final int PARTY = 16;
+  static final int BATCH_SIZE = 16;
 
-  static final long HELD_NANOS = 250_000_000;
+  static final long MAX_DEFERRAL_NANOS = 250_000_000;
 
-  /** The operations that {@link Places} performs on waiting effects. */
+  /** The operations that {@link EffectPermits} performs on waiting effects. */
   interface Effects {
     /** Returns whether the effect with this number is still waiting. */
-    boolean waits(long number);
+    boolean isWaiting(long number);
 
     /** Sends the request of a deferred effect, under a new number. */
-    void ask(long number);
+    void sendRequest(long number);
 
     /** Reports to the group which effect has inherited a request. */
-    void name(long question);
+    void reportInheritor(long request);
 
     /** Gives a deferred effect the number of a pending request. */
-    void inherit(long heir, long question);
+    void inheritRequest(long heir, long request);
   }
 
   private final Effects effects;
 
   // Oldest first. Both may contain effects that are no longer waiting.
-  private final ArrayDeque<Long> asked = new ArrayDeque<>();
-  private final ArrayDeque<Held> held = new ArrayDeque<>();
+  private final ArrayDeque<Long> requested = new ArrayDeque<>();
+  private final ArrayDeque<Deferred> deferred = new ArrayDeque<>();
 
   /** For each inherited request, when its current effect began to wait. */
   private final Map<Long, Long> inherited = new LinkedHashMap<>();
 
-  private record Held(long number, long sinceNanos) {}
+  private record Deferred(long number, long sinceNanos) {}
 
   WaitingEffects(Effects effects) {
     this.effects = effects;
   }
 
   /** Records that an effect has sent a request. */
-  void asked(long number) {
-    dropFirstThatAreGone();
-    asked.add(number);
+  void onRequestSent(long number) {
+    dropStaleHeads();
+    requested.add(number);
   }
 
   /** Defers the request of an effect whose queue is full. Sends the oldest deferred request if too few are pending. */
-  void holdBack(long number, long nowNanos) {
-    held.add(new Held(number, nowNanos));
-    askIfTooFew();
+  void defer(long number, long nowNanos) {
+    deferred.add(new Deferred(number, nowNanos));
+    requestIfTooFew();
   }
 
   /** Sends the oldest deferred request if the pending requests do not cover all waiting effects. */
-  void askIfTooFew() {
-    dropFirstThatAreGone();
-    if (held.size() > asked.size() * (PARTY - 1)) {
-      ask(held.removeFirst().number());
+  void requestIfTooFew() {
+    dropStaleHeads();
+    if (deferred.size() > requested.size() * (BATCH_SIZE - 1)) {
+      requestIfWaiting(deferred.removeFirst().number());
     }
   }
 
@@ -82,20 +82,20 @@ final class WaitingEffects {
    *
    * @return whether any request is still deferred
    */
-  boolean askMore() {
+  boolean rampUpRequests() {
     for (int more = 0; more < 2; more++) {
-      dropFirstThatAreGone();
-      if (!held.isEmpty()) {
-        ask(held.removeFirst().number());
+      dropStaleHeads();
+      if (!deferred.isEmpty()) {
+        requestIfWaiting(deferred.removeFirst().number());
       }
     }
-    return !held.isEmpty();
+    return !deferred.isEmpty();
   }
 
-  /** Returns the number of the effect that is next to receive a cached permit, or {@link LentPlaces#NONE}. */
+  /** Returns the number of the effect that is next to receive a cached permit, or {@link PermitCache#NONE}. */
   long first() {
-    dropFirstThatAreGone();
-    return !asked.isEmpty() ? asked.getFirst() : !held.isEmpty() ? held.getFirst().number() : LentPlaces.NONE;
+    dropStaleHeads();
+    return !requested.isEmpty() ? requested.getFirst() : !deferred.isEmpty() ? deferred.getFirst().number() : PermitCache.NONE;
   }
 
   /**
@@ -103,69 +103,69 @@ final class WaitingEffects {
    *
    * @return false if no effect needs the request
    */
-  boolean bequeaths(long question) {
-    dropFirstThatAreGone();
-    inherited.remove(question);
-    if (held.isEmpty() || asked.size() > 2 * Math.ceilDiv(held.size(), PARTY)) {
+  boolean transferRequest(long request) {
+    dropStaleHeads();
+    inherited.remove(request);
+    if (deferred.isEmpty() || requested.size() > 2 * Math.ceilDiv(deferred.size(), BATCH_SIZE)) {
       return false;
     }
-    Held heir = held.removeFirst();
-    effects.inherit(heir.number(), question);
-    asked.add(question);
-    inherited.put(question, heir.sinceNanos());
+    Deferred heir = deferred.removeFirst();
+    effects.inheritRequest(heir.number(), request);
+    requested.add(request);
+    inherited.put(request, heir.sinceNanos());
     return true;
   }
 
-  /** Makes the effects that have waited for {@link #HELD_NANOS} visible to the group. */
-  void showOverdue(long nowNanos) {
-    for (long question : List.copyOf(inherited.keySet())) {
-      if (!effects.waits(question)) {
-        inherited.remove(question);
-      } else if (nowNanos - inherited.getOrDefault(question, nowNanos) >= HELD_NANOS) {
-        inherited.remove(question);
-        effects.name(question);
+  /** Makes the effects that have waited for {@link #MAX_DEFERRAL_NANOS} visible to the group. */
+  void publishOverdue(long nowNanos) {
+    for (long request : List.copyOf(inherited.keySet())) {
+      if (!effects.isWaiting(request)) {
+        inherited.remove(request);
+      } else if (nowNanos - inherited.getOrDefault(request, nowNanos) >= MAX_DEFERRAL_NANOS) {
+        inherited.remove(request);
+        effects.reportInheritor(request);
       }
     }
-    while (!held.isEmpty() && nowNanos - held.getFirst().sinceNanos() >= HELD_NANOS) {
-      ask(held.removeFirst().number());
+    while (!deferred.isEmpty() && nowNanos - deferred.getFirst().sinceNanos() >= MAX_DEFERRAL_NANOS) {
+      requestIfWaiting(deferred.removeFirst().number());
     }
   }
 
   /** Returns whether at least a full batch is deferred, counting effects that may have stopped waiting. */
-  boolean holdsAParty() {
-    return held.size() >= PARTY;
+  boolean hasFullBatch() {
+    return deferred.size() >= BATCH_SIZE;
   }
 
   /** Returns whether any waiting effect may be missing from the replicated queue. */
-  boolean hidesAny() {
-    return !held.isEmpty() || !inherited.isEmpty();
+  boolean hasUnpublished() {
+    return !deferred.isEmpty() || !inherited.isEmpty();
   }
 
   /** Sends all deferred requests, because permits no longer serve batches. */
-  void askAll() {
-    while (!held.isEmpty()) {
-      ask(held.removeFirst().number());
+  void sendAllDeferred() {
+    while (!deferred.isEmpty()) {
+      requestIfWaiting(deferred.removeFirst().number());
     }
   }
 
-  private void ask(long number) {
-    if (effects.waits(number)) {
-      effects.ask(number);
+  private void requestIfWaiting(long number) {
+    if (effects.isWaiting(number)) {
+      effects.sendRequest(number);
     }
   }
 
-  private void dropFirstThatAreGone() {
-    while (!asked.isEmpty() && !effects.waits(asked.getFirst())) {
-      asked.removeFirst();
+  private void dropStaleHeads() {
+    while (!requested.isEmpty() && !effects.isWaiting(requested.getFirst())) {
+      requested.removeFirst();
     }
-    while (!held.isEmpty() && !effects.waits(held.getFirst().number())) {
-      held.removeFirst();
+    while (!deferred.isEmpty() && !effects.isWaiting(deferred.getFirst().number())) {
+      deferred.removeFirst();
     }
   }
 
   /** Removes the requests of effects that no longer wait. Returns whether nothing remains. */
-  boolean tidy() {
-    asked.removeIf(number -> !effects.waits(number));
-    return asked.isEmpty() && !hidesAny();
+  boolean prune() {
+    requested.removeIf(number -> !effects.isWaiting(number));
+    return requested.isEmpty() && !hasUnpublished();
   }
 }

@@ -21,53 +21,53 @@ final class BranchWaits {
   static final long NO_TIMER = RunHead.NEVER;
 
   /** The start time of a wait that has not started. */
-  private static final long NOT_YET = -1;
+  private static final long NOT_STARTED = -1;
 
   private final RunContext context;
-  private final SignalReception reception;
+  private final SignalDispatcher reception;
 
-  BranchWaits(RunContext context, SignalReception reception) {
+  BranchWaits(RunContext context, SignalDispatcher reception) {
     this.context = context;
     this.reception = reception;
   }
 
   /** Creates the operation for a wait, from the names of the signals that may arrive during it and its start time. */
   @FunctionalInterface
-  interface Asking {
-    Operation operation(Set<String> signals, long sinceMs);
+  interface OperationFactory {
+    Operation create(Set<String> signals, long sinceMs);
   }
 
   /** Waits until {@code condition} is true or the deadline passes. Returns whether the condition is true. */
   boolean await(Operation.Purpose purpose, BooleanSupplier condition, long deadlineMs) {
-    Outcome over = await(timed(purpose, "", deadlineMs, null), "", Void.class, new Timer(deadlineMs), condition);
+    Outcome over = await(timedWait(purpose, "", deadlineMs, null), "", Void.class, new Timer(deadlineMs), condition);
     return over == null || condition.getAsBoolean();
   }
 
   /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
   @Nullable Outcome awaitSignal(String signal, Type type, long deadlineMs) {
     return await(
-        timed(Operation.Purpose.SIGNAL, signal, deadlineMs, null), signal, type, new Timer(deadlineMs), () -> false);
+        timedWait(Operation.Purpose.SIGNAL, signal, deadlineMs, null), signal, type, new Timer(deadlineMs), () -> false);
   }
 
   /** Waits until a failed effect is due for its next attempt. */
-  void awaitRetry(String effect, Operation.Failing failing, long deadlineMs) {
+  void awaitRetry(String effect, Operation.FailedAttempts failing, long deadlineMs) {
     var _ =
         await(
-            timed(Operation.Purpose.RETRY, effect, deadlineMs, failing),
+            timedWait(Operation.Purpose.RETRY, effect, deadlineMs, failing),
             "",
             Void.class,
             new Timer(deadlineMs),
             () -> false);
   }
 
-  private static Asking timed(
-      Operation.Purpose purpose, String name, long deadlineMs, Operation.@Nullable Failing failing) {
+  private static OperationFactory timedWait(
+      Operation.Purpose purpose, String name, long deadlineMs, Operation.@Nullable FailedAttempts failing) {
     return (signals, sinceMs) ->
         new Operation.Wait(purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
   }
 
   /** Fires at a deadline on the group's clock, or never. */
-  private final class Timer implements Branch.Waiting {
+  private final class Timer implements Branch.AwaitedEvent {
     private final long deadlineMs;
 
     Timer(long deadlineMs) {
@@ -81,37 +81,37 @@ final class BranchWaits {
     }
 
     @Override
-    public long untilMs() {
+    public long deadlineMs() {
       return deadlineMs;
     }
   }
 
   /** Waits for an arbitrary event and returns its outcome. */
-  Outcome await(Asking asking, Branch.Waiting waiting) {
-    return Objects.requireNonNull(await(asking, "", Void.class, waiting, () -> false));
+  Outcome await(OperationFactory factory, Branch.AwaitedEvent waiting) {
+    return Objects.requireNonNull(await(factory, "", Void.class, waiting, () -> false));
   }
 
   /**
    * Waits for an event, and handles signals and updates in arrival order meanwhile.
    *
-   * @param asking creates the operation
+   * @param factory creates the operation
    * @param signal the name of a signal that also ends the wait, or empty
    * @param type the type that this signal's payload will be decoded as
-   * @param enough ends the wait if true; evaluated initially and after each handler
+   * @param done ends the wait if true; evaluated initially and after each handler
    * @return the outcome that ended the wait, or null if the condition did
    */
   private @Nullable Outcome await(
-      Asking asking, String signal, Type type, Branch.Waiting waiting, BooleanSupplier enough) {
-    long sinceMs = NOT_YET;
-    while (!enough.getAsBoolean()) {
-      sinceMs = sinceMs == NOT_YET ? context.branch().journal().sinceMs() : sinceMs;
-      Set<String> signals = context.branch().scope().handled();
+      OperationFactory factory, String signal, Type type, Branch.AwaitedEvent waiting, BooleanSupplier done) {
+    long sinceMs = NOT_STARTED;
+    while (!done.getAsBoolean()) {
+      sinceMs = sinceMs == NOT_STARTED ? context.branch().journal().operationStartMs() : sinceMs;
+      Set<String> signals = context.branch().scope().handledNames();
       if (!signal.isEmpty()) {
         signals = new TreeSet<>(signals);
         signals.add(signal);
       }
       Outcome outcome =
-          context.branch().await(asking.operation(signals, sinceMs), new Either(signals, signal, type, waiting));
+          context.branch().await(factory.create(signals, sinceMs), new SignalOrEvent(signals, signal, type, waiting));
       if (!(outcome instanceof Outcome.Received received) || received.entry().name().equals(signal)) {
         return outcome;
       }
@@ -121,13 +121,13 @@ final class BranchWaits {
   }
 
   /** Waits for a signal or another event, whichever comes first. */
-  private final class Either implements Branch.Waiting {
+  private final class SignalOrEvent implements Branch.AwaitedEvent {
     private final Set<String> signals;
     private final String signal;
     private final Type type;
-    private final Branch.Waiting other;
+    private final Branch.AwaitedEvent other;
 
-    Either(Set<String> signals, String signal, Type type, Branch.Waiting other) {
+    SignalOrEvent(Set<String> signals, String signal, Type type, Branch.AwaitedEvent other) {
       this.signals = signals;
       this.signal = signal;
       this.type = type;
@@ -136,44 +136,44 @@ final class BranchWaits {
 
     @Override
     public @Nullable Outcome poll() {
-      InboxEntry entry = next();
+      InboxEntry entry = nextSignal();
       Outcome came = entry == null ? other.poll() : null;
-      entry = came == null ? entry : before(came);
+      entry = came == null ? entry : storedSignalBefore(came);
       return entry == null
           ? came
-          : reception.taken(entry, entry.name().equals(signal) ? type : reception.handledAs(entry));
+          : reception.receivedOutcome(entry, entry.name().equals(signal) ? type : reception.handlerArgumentType(entry));
     }
 
     @Override
     public @Nullable Outcome pollBeforeCommit() {
       Outcome ahead = other.pollBeforeCommit();
-      return ahead == null || next() != null || before(ahead) != null ? null : ahead;
+      return ahead == null || nextSignal() != null || storedSignalBefore(ahead) != null ? null : ahead;
     }
 
-    private @Nullable InboxEntry next() {
-      return signals.isEmpty() ? null : reception.first(this::takes);
+    private @Nullable InboxEntry nextSignal() {
+      return signals.isEmpty() ? null : reception.firstUnclaimed(this::accepts);
     }
 
     /**
      * A child's end is read from the store, which may hold signals of the same batch that the run has not been
      * notified of yet.
      */
-    private @Nullable InboxEntry before(Outcome came) {
-      return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstStored(this::takes) : null;
+    private @Nullable InboxEntry storedSignalBefore(Outcome came) {
+      return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstUnclaimedInStore(this::accepts) : null;
     }
 
-    private boolean takes(InboxEntry entry) {
+    private boolean accepts(InboxEntry entry) {
       return signals.contains(entry.name()) && !(entry.update() && entry.name().equals(signal));
     }
 
     @Override
-    public long untilMs() {
-      return other.untilMs();
+    public long deadlineMs() {
+      return other.deadlineMs();
     }
 
     @Override
-    public String child() {
-      return other.child();
+    public String awaitedChildId() {
+      return other.awaitedChildId();
     }
 
     @Override

@@ -33,7 +33,7 @@ final class Children {
   private final RunContext context;
 
   /** Children started by this incarnation that may not be applied yet, oldest first. Guarded by itself. */
-  private final LinkedHashMap<String, ChildStart> ahead = new LinkedHashMap<>();
+  private final LinkedHashMap<String, ChildStart> unappliedStarts = new LinkedHashMap<>();
 
   Children(RunContext context) {
     this.context = context;
@@ -47,12 +47,12 @@ final class Children {
     }
     String what = "the input of child " + id;
     byte[] json = context.payloads().encodeStable(what, type.inputType(), input);
-    if (context.fitting(what, json) instanceof Result.Failure tooLarge) {
-      throw RunContext.exception(what, tooLarge);
+    if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
+      throw RunContext.toException(what, tooLarge);
     }
     ChildStart start =
         new ChildStart(id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
-    Outcome outcome = context.branch().perform(new Operation.StartChild(start), () -> begin(start));
+    Outcome outcome = context.branch().perform(new Operation.StartChild(start), () -> decideStart(start));
     if (outcome instanceof Outcome.ChildEnded refused && refused.result() instanceof Result.Failure why) {
       throw new RefusedException(
           why.isA(ID_IN_USE)
@@ -64,7 +64,7 @@ final class Children {
   }
 
   /** Returns a handle to a child started by this run, or by a run whose children it has taken over. */
-  <O extends @Nullable Object> ChildWorkflow<O> of(String id, Type resultType) {
+  <O extends @Nullable Object> ChildWorkflow<O> handleFor(String id, Type resultType) {
     RunInfo.checkId(id);
     return new Child<>(id, resultType);
   }
@@ -73,24 +73,24 @@ final class Children {
    * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
    * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
    */
-  private Outcome begin(ChildStart start) {
+  private Outcome decideStart(ChildStart start) {
     ClusterCapabilities capabilities = context.services().capabilities();
-    int version = capabilities.agreed(start.type(), start.version());
+    int version = capabilities.resolveVersion(start.type(), start.version());
     if (version == ClusterCapabilities.NONE) {
-      List<String> lacking = capabilities.lacking(start.type());
+      List<String> lacking = capabilities.membersLacking(start.type());
       String message =
           "child \"" + start.workflowId() + "\" was not started: workflow type " + start.type() + " is not registered on "
               + String.join(", ", lacking) + "; register it on every node";
       return new Outcome.ChildEnded(
           start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of()));
     }
-    String noQueue = start.queue() == null ? null : noQueue(start.queue());
+    String noQueue = start.queue() == null ? null : queueRejectionReason(start.queue());
     if (noQueue != null) {
       String message = "child \"" + start.workflowId() + "\" was not started: " + noQueue;
       return new Outcome.ChildEnded(
           start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
     }
-    String other = context.info().format() == Format.FIRST ? null : otherChild(start);
+    String other = context.info().format() == Format.FIRST ? null : findConflict(start);
     if (other != null) {
       String message =
           "child \"" + start.workflowId() + "\" was not started: this run has started a child of that id with another "
@@ -104,7 +104,7 @@ final class Children {
   }
 
   /** Returns why a child cannot be added to the queue, or null if it can. */
-  private @Nullable String noQueue(QueueEntry entry) {
+  private @Nullable String queueRejectionReason(QueueEntry entry) {
     if (context.services().capabilities().format() < Format.THIRD) {
       return "a member of the cluster runs a release that knows no queues; try again when all are upgraded";
     }
@@ -118,20 +118,20 @@ final class Children {
    * null if there is no such child or the start is identical. Runs of the first format skip this check and get the
    * first child's result.
    */
-  private @Nullable String otherChild(ChildStart start) {
+  private @Nullable String findConflict(ChildStart start) {
     StateReader reader = context.services().reader();
     ChildStart before;
-    List<String> eldest;
-    synchronized (ahead) {
-      before = ahead.putIfAbsent(start.workflowId(), start);
+    List<String> oldest;
+    synchronized (unappliedStarts) {
+      before = unappliedStarts.putIfAbsent(start.workflowId(), start);
       // Each start prunes at most two entries, which bounds its cost.
-      eldest = ahead.keySet().stream().limit(2).toList();
+      oldest = unappliedStarts.keySet().stream().limit(2).toList();
     }
     // Read outside the lock, for which other branches may be waiting. A child is removed only once it is applied.
-    for (String id : eldest) {
+    for (String id : oldest) {
       if (reader.info(id) != null) {
-        synchronized (ahead) {
-          ahead.remove(id);
+        synchronized (unappliedStarts) {
+          unappliedStarts.remove(id);
         }
       }
     }
@@ -139,7 +139,7 @@ final class Children {
     if (known == null) {
       return before == null ? null : difference(start, before.type(), before.input());
     }
-    return known.origin().parent() == context.info().family() && !context.info().repeats(known)
+    return known.origin().parent() == context.info().family() && !context.info().isRestartOfParentOf(known)
         ? difference(start, known.type(), known.startInput())
         : null;
   }
@@ -148,15 +148,15 @@ final class Children {
     if (!start.type().equals(type)) {
       return "type";
     }
-    return Arrays.equals(start.input(), context.opened("the input of " + start.workflowId(), stored)) ? null : "input";
+    return Arrays.equals(start.input(), context.decrypt("the input of " + start.workflowId(), stored)) ? null : "input";
   }
 
-  private final class Child<O extends @Nullable Object> implements ChildWorkflow<O>, Branch.Waiting {
+  private final class Child<O extends @Nullable Object> implements ChildWorkflow<O>, Branch.AwaitedEvent {
     private final String id;
     private final Type resultType;
 
     /** The child's outcome, cached by the first call to {@link #result}. */
-    private Outcome.@Nullable ChildEnded end;
+    private Outcome.@Nullable ChildEnded cachedOutcome;
 
     Child(String id, Type resultType) {
       this.id = id;
@@ -170,7 +170,7 @@ final class Children {
 
     @Override
     public O result() {
-      Outcome.ChildEnded known = end;
+      Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
         Outcome outcome =
             context.waits().await(
@@ -179,13 +179,13 @@ final class Children {
                         Operation.Purpose.CHILD, id, signals, new Operation.Span(sinceMs, RunHead.NEVER), null),
                 this);
         known = (Outcome.ChildEnded) outcome;
-        end = known;
+        cachedOutcome = known;
       }
       if (known.result() instanceof Result.Failure failure) {
         throw failure.explain(
             new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
       }
-      return context.value("child " + id, resultType, known.result());
+      return context.decodeOrThrow("child " + id, resultType, known.result());
     }
 
     /** Lets the parent collect the results of several finished children without a commit between them. */
@@ -193,11 +193,11 @@ final class Children {
     public @Nullable Outcome pollBeforeCommit() {
       RunInfo child = context.services().reader().info(id);
       // The ID may still belong to a child of the previous run, which a start in flight is about to replace.
-      return child == null || child.origin().parent() != context.info().family() || context.info().repeats(child) ? null : ended(child);
+      return child == null || child.origin().parent() != context.info().family() || context.info().isRestartOfParentOf(child) ? null : outcomeIfEnded(child);
     }
 
     @Override
-    public String child() {
+    public String awaitedChildId() {
       return id;
     }
 
@@ -205,7 +205,7 @@ final class Children {
     public @Nullable Outcome poll() {
       RunInfo child = context.services().reader().info(id);
       // A run that was restarted from a position of another run takes over that run's children.
-      boolean restarted = context.info().origin().restartOf() != RunInfo.Origin.NOBODY;
+      boolean restarted = context.info().origin().restartOf() != RunInfo.Origin.NO_RUN;
       if (child == null || !restarted && child.origin().parent() != context.info().family()) {
         return new Outcome.ChildEnded(
             id,
@@ -214,10 +214,10 @@ final class Children {
                 "it was not started: its id belongs to a run that this one has not started",
                 List.of()));
       }
-      return ended(child);
+      return outcomeIfEnded(child);
     }
 
-    private @Nullable Outcome ended(RunInfo child) {
+    private @Nullable Outcome outcomeIfEnded(RunInfo child) {
       RunHead head = context.services().reader().head(child);
       if (!head.status().ended() || head.status() == RunStatus.CONTINUED_AS_NEW) {
         return null;

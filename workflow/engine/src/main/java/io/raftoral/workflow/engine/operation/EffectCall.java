@@ -16,9 +16,9 @@ import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.EffectSlot;
+import io.raftoral.workflow.engine.replica.BranchEffects;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
@@ -72,9 +72,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   static final String RETURNED = "io.raftoral.workflow.Returned";
 
   /** The maximum number of calls to a verifier that keeps failing. */
-  static final int VERIFICATIONS = 5;
+  static final int MAX_VERIFY_ATTEMPTS = 5;
 
-  static final long VERIFY_AGAIN_MS = 1_000;
+  static final long VERIFY_RETRY_DELAY_MS = 1_000;
 
   private static final double MAX_HASH = 0xFFFF_FFFFL;
 
@@ -93,10 +93,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   private long timeoutMs = NO_LIMIT;
 
   /** An attempt is interrupted if it reports no progress for this long. */
-  private long heartbeatMs = NO_LIMIT;
+  private long heartbeatTimeoutMs = NO_LIMIT;
 
   /** The queue from which each attempt needs a permit; null if it needs none. */
-  private @Nullable QueueEntry limit;
+  private @Nullable QueueEntry queueEntry;
 
   /** Determines the result of an attempt whose outcome was lost; null if the effect has no verifier. */
   private @Nullable EffectVerifier<T> verifier;
@@ -113,7 +113,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   private @Nullable IntFunction<ArgumentPrints> arguments;
 
   /** The argument fingerprints that are compared with the journal; null if arguments are not compared. */
-  private @Nullable ArgumentPrints calledWith;
+  private @Nullable ArgumentPrints argumentPrints;
 
   EffectCall(RunContext context, String name, Type type, EffectBody<T> body) {
     this.context = context;
@@ -130,8 +130,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     changed.retry = retry;
     changed.timeoutMs = timeoutMs;
     changed.totalTimeoutMs = totalTimeoutMs;
-    changed.heartbeatMs = heartbeatMs;
-    changed.limit = limit;
+    changed.heartbeatTimeoutMs = heartbeatTimeoutMs;
+    changed.queueEntry = queueEntry;
     changed.verifier = verifier;
     changed.noOp = noOp;
     changed.platformThread = platformThread;
@@ -168,7 +168,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   @Override
   public Effect<T> withHeartbeatTimeout(Duration changed) {
-    return with(call -> call.heartbeatMs = positiveMs("heartbeat timeout", changed));
+    return with(call -> call.heartbeatTimeoutMs = positiveMs("heartbeat timeout", changed));
   }
 
   @Override
@@ -176,7 +176,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     if (!entry.deduplicationKey().isEmpty()) {
       throw new IllegalArgumentException("effect " + name + " has a deduplication key, which only runs can have");
     }
-    return with(call -> call.limit = entry);
+    return with(call -> call.queueEntry = entry);
   }
 
   private long positiveMs(String what, Duration time) {
@@ -216,26 +216,26 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   @Override
   public T call() {
     if (arguments != null && context.services().capabilities().format() >= Format.THIRD) {
-      calledWith = arguments.apply(context.branch().incarnation().host().code().print());
+      argumentPrints = arguments.apply(context.branch().incarnation().host().code().fingerprint());
     }
-    context.branch().waits();
-    if (delivery == Delivery.AT_MOST_ONCE && context.signals().handles()) {
+    context.branch().markWaited();
+    if (delivery == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
       // An intent refers to the next position, which a signal handled in the meantime would take. So the effect runs
       // in a branch with its own journal.
-      return context.all(List.<Callable<T>>of(this::attempts)).getFirst();
+      return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
     }
-    return attempts();
+    return runAttempts();
   }
 
-  private T attempts() {
+  private T runAttempts() {
     Attempt attempt = new Attempt(totalTimeoutMs == NO_LIMIT ? NO_LIMIT : nowMs() + totalTimeoutMs);
     while (true) {
-      Result result = attempt.result();
-      Attempt next = result instanceof Result.Failure failure ? next(attempt, failure) : null;
+      Result result = attempt.perform();
+      Attempt next = result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
       if (next == null) {
-        T value = context.value("effect " + name, type, result);
+        T value = context.decodeOrThrow("effect " + name, type, result);
         if (!attempt.ranHere) {
-          standIn(value);
+          runNoOp(value);
         }
         return value;
       }
@@ -244,17 +244,17 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   /** Waits for the backoff after a failed attempt and returns the next attempt, or null if there is no retry. */
-  private @Nullable Attempt next(Attempt failed, Result.Failure failure) {
-    if (failed.number >= retry.maxAttempts() || !retryable(failure)) {
+  private @Nullable Attempt awaitNextAttempt(Attempt failed, Result.Failure failure) {
+    if (failed.number >= retry.maxAttempts() || !isRetryable(failure)) {
       return null;
     }
-    long backoffMs = Math.max(spread(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position)), askedForMs(failure));
+    long backoffMs = Math.max(addJitter(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position)), requestedDelayMs(failure));
     if (failed.deadlineMs != NO_LIMIT && nowMs() + backoffMs >= failed.deadlineMs) {
       return null;
     }
     String error = Texts.cut(failure.causes().replaceAll("\\s+", " "), RunActivity.MAX_ERROR);
     long sinceMs = failed.failing == null ? failed.sinceMs : failed.failing.sinceMs();
-    Operation.Failing failing = new Operation.Failing(failed.number, sinceMs, context.services().secret(error));
+    Operation.FailedAttempts failing = new Operation.FailedAttempts(failed.number, sinceMs, context.services().sealOrRedact(error));
     context.waits().awaitRetry(name, failing, context.setTimer(backoffMs));
     return new Attempt(failed, failing, failure.isA(RETURNED) ? failure : null);
   }
@@ -267,7 +267,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
    * Returns the delay requested by a {@link RetryLaterException}, or 0. Runs of older formats ignore it, because
    * members of older releases would compute a different backoff.
    */
-  private long askedForMs(Result.Failure failure) {
+  private long requestedDelayMs(Result.Failure failure) {
     String delayMs = failure.origin().fields().get("delayMs");
     return delayMs != null && failure.type().equals(RetryLaterException.class.getName()) && context.info().format() >= Format.THIRD
         ? Long.parseLong(delayMs)
@@ -277,7 +277,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   /**
    * Adds jitter to a backoff. The jitter is derived from the attempt's key, so all replicas compute the same value.
    */
-  private long spread(long backoffMs, String key) {
+  private long addJitter(long backoffMs, String key) {
     CRC32C hash = new CRC32C();
     hash.update(key.getBytes(StandardCharsets.UTF_8));
     return backoffMs + (long) (backoffMs * retry.jitter() * hash.getValue() / MAX_HASH);
@@ -290,7 +290,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
    * <p>An effect whose body has returned is never run again. A run of the first format still records further attempts,
    * because members of release 0.1.0 expect their positions; these attempts only repeat the failure.
    */
-  private boolean retryable(Result.Failure failure) {
+  private boolean isRetryable(Result.Failure failure) {
     if (failure.isA(RETURNED) && context.info().format() != Format.FIRST) {
       return false;
     }
@@ -298,14 +298,14 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         && (delivery == Delivery.AT_LEAST_ONCE || provesNotExecuted(failure));
   }
 
-  private void standIn(T value) {
+  private void runNoOp(T value) {
     try {
       noOp.accept(value);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {
       // The no-op cannot influence the outcome, so its failure must not affect the run either.
-      LOG.warn("the no-op of effect {} of {} failed", name, context.workflowId(), context.services().discreet(failed));
+      LOG.warn("the no-op of effect {} of {} failed", name, context.workflowId(), context.services().redact(failed));
     }
   }
 
@@ -330,57 +330,57 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private final long deadlineMs;
 
     /** Describes the preceding failed attempts; null for the first attempt. */
-    private final Operation.@Nullable Failing failing;
+    private final Operation.@Nullable FailedAttempts failing;
 
     /** The failure to repeat because the body already returned in an earlier attempt; null if the body is to run. */
-    private final Result.@Nullable Failure lost;
+    private final Result.@Nullable Failure failureToRepeat;
 
     private final Branch branch = context.branch();
     private final long position = branch.journal().position() + 1;
 
     /** When the attempt started, on the group clock. */
-    private final long sinceMs = branch.journal().sinceMs();
+    private final long sinceMs = branch.journal().operationStartMs();
 
     /** The position of the first attempt, which identifies the effect. */
     private final long firstPosition;
 
     /** Names of the signals and updates that may be handled while it runs. */
-    private final Set<String> signals = context.signals().handles() ? branch.scope().handled() : Set.of();
+    private final Set<String> signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
 
     /** The exception that a signal handler threw during the attempt, if any. */
-    private @Nullable Throwable unhandled;
+    private @Nullable Throwable handlerFailure;
 
     private boolean ranHere;
 
     /** Whether the body has started on this node. From then on the permit is released when the body returns. */
-    private boolean begun;
+    private boolean bodyStarted;
 
     /** Whether the body's latency is being measured. The first thread that sees the attempt end records it. */
-    private final AtomicBoolean timed = new AtomicBoolean();
+    private final AtomicBoolean timerRunning = new AtomicBoolean();
 
-    private volatile long beganNanos;
+    private volatile long startNanos;
 
     /** The counters that the body updates; null unless it runs on this node. */
-    private volatile RunCounts.@Nullable OfAttempt counts;
+    private volatile RunCounts.@Nullable AttemptCounts counts;
 
     /** The input shown to operators. Set before the body starts. */
-    private volatile byte[] shownInput = Outcome.EffectDone.NO_INPUT;
+    private volatile byte[] recordedInputJson = Outcome.EffectDone.NO_INPUT;
 
     /** Creates the first attempt, at the branch's next position. */
     Attempt(long deadlineMs) {
       number = 1;
       this.deadlineMs = deadlineMs;
       failing = null;
-      lost = null;
+      failureToRepeat = null;
       firstPosition = position;
     }
 
     /** Creates the attempt that follows {@code before}, at the branch's next position. */
-    Attempt(Attempt before, Operation.Failing failing, Result.@Nullable Failure lost) {
+    Attempt(Attempt before, Operation.FailedAttempts failing, Result.@Nullable Failure lost) {
       number = before.number + 1;
       deadlineMs = before.deadlineMs;
       this.failing = failing;
-      this.lost = lost;
+      this.failureToRepeat = lost;
       firstPosition = before.firstPosition;
     }
 
@@ -390,62 +390,62 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /** Runs or replays the attempt and returns its result. */
-    Result result() {
+    Result perform() {
       Operation.Span span =
           new Operation.Span(sinceMs, Math.min(Operation.Span.of(sinceMs, timeoutMs).untilMs(), deadlineMs));
       Outcome outcome =
           branch.perform(
-              new Operation.Effect(name, number, signals, span, failing, number == 1 ? calledWith : null),
+              new Operation.Effect(name, number, signals, span, failing, number == 1 ? argumentPrints : null),
               () -> {
                 ranHere = true;
-                return lost == null ? run() : done(lost);
+                return failureToRepeat == null ? run() : toOutcome(failureToRepeat);
               },
-              this::handle);
+              this::handleSignal);
       Outcome.EffectDone done = (Outcome.EffectDone) outcome;
       context.counts().add(done.counts());
-      if (unhandled != null) {
-        throw Attempt.<RuntimeException>sneaked(unhandled);
+      if (handlerFailure != null) {
+        throw Attempt.<RuntimeException>sneakyThrow(handlerFailure);
       }
       return done.result();
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // a handler's own exception, checked or not
-    private static <E extends Throwable> E sneaked(Throwable thrown) throws E {
+    private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
       throw (E) thrown;
     }
 
     // ------------------------------------------------------------------------- signals during the attempt
 
     /** Calls the handler of a signal or update that was received before the outcome. */
-    private void handle(Outcome.Received received) {
+    private void handleSignal(Outcome.Received received) {
       try {
-        branch.scope().handleMeanwhile(() -> context.signals().handle(received));
+        branch.scope().runHandlerDuringEffect(() -> context.signals().handle(received));
       } catch (Incarnation.ThreadDiscarded discarded) {
         throw discarded;
       } catch (Throwable failed) {
-        unhandled = failed;
+        handlerFailure = failed;
       }
     }
 
     /**
      * Handles incoming signals and updates until another thread makes a condition true.
      *
-     * @param idle whether the run may be suspended while it waits
+     * @param maySuspend whether the run may be suspended while it waits
      */
-    private void handleUntil(BooleanSupplier over, boolean idle) {
+    private void handleSignalsUntil(BooleanSupplier condition, boolean maySuspend) {
       RunHost host = branch.incarnation().host();
       while (true) {
-        long seen = host.changes();
-        boolean handles = !signals.isEmpty() && unhandled == null && !branch.scope().journalIsFull();
-        InboxEntry entry = handles ? context.signals().claim(signals) : null;
+        long seen = host.changeCount();
+        boolean handles = !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
+        InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
         if (entry != null) {
-          Outcome.Received received = context.signals().taken(entry, context.signals().handledAs(entry));
+          Outcome.Received received = context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
           branch.journal().produce(received);
-          handle(received);
+          handleSignal(received);
         } else {
-          branch.until(() -> over.getAsBoolean() || host.changes() != seen, RunHead.NEVER, idle);
-          branch.moves();
-          if (over.getAsBoolean()) {
+          branch.parkUntil(() -> condition.getAsBoolean() || host.changeCount() != seen, RunHead.NEVER, maySuspend);
+          branch.markProgress();
+          if (condition.getAsBoolean()) {
             return;
           }
         }
@@ -456,58 +456,58 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
     private Outcome run() {
       if (number == 1 && input != null) {
-        shownInput = input.json(context, name);
+        recordedInputJson = input.json(context, name);
       }
-      return limit == null ? runWhenThreadIsFree(null, 0) : runInQueue(limit);
+      return queueEntry == null ? runWhenThreadIsFree(null, 0) : runInQueue(queueEntry);
     }
 
     /** Waits for a queue permit, then runs the attempt. */
     private Outcome runInQueue(QueueEntry entry) {
-      Places places = context.services().places();
+      EffectPermits permits = context.services().permits();
       RunHost host = branch.incarnation().host();
-      boolean claims = host.hasKeptTurns() && !branch.journal().continuesOwn(position);
+      boolean claimsPosition = host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(position);
       // A run that is slow to replay must not be suspended again: it would miss every permit that wakes it.
-      boolean late = claims && host.ageMs() > Places.LATE_CLAIM_MS;
-      if (!claims && places.arePassedOn(entry)) {
+      boolean late = claimsPosition && host.ageMs() > EffectPermits.LATE_CLAIM_MS;
+      if (!claimsPosition && permits.isLikelyCached(entry)) {
         // A permit request can overlap with this commit, but a cached permit would be held unused during it.
-        branch.journal().outputCommit();
+        branch.journal().awaitOutputCommit();
         if (branch.scope().pendingCancel() != null) {
-          return cancelledInQueue();
+          return cancelBeforeStart();
         }
       }
-      Places.Asked asked = places.ask(entry, context.info(), name, branch.path(), position, claims, branch::wakeUp);
+      EffectPermits.PermitRequest request = permits.request(entry, context.info(), name, branch.path(), position, claimsPosition, branch::wakeUp);
       try {
-        branch.effects().awaits(asked);
-        handleUntil(() -> asked.isGiven() || branch.scope().pendingCancel() != null, !late);
-        branch.effects().awaits(null);
-        return asked.isGiven() || branch.scope().pendingCancel() == null
+        branch.effects().setAwaitedPermit(request);
+        handleSignalsUntil(() -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
+        branch.effects().setAwaitedPermit(null);
+        return request.isGranted() || branch.scope().pendingCancel() == null
             // Includes the time for which a previous owner may have waited.
-            ? runWhenThreadIsFree(asked, context.services().clock().nowMs() - sinceMs)
-            : cancelledInQueue();
+            ? runWhenThreadIsFree(request, context.services().clock().nowMs() - sinceMs)
+            : cancelBeforeStart();
       } catch (Incarnation.ThreadDiscarded discarded) {
-        if (!begun) {
-          asked.leave();
+        if (!bodyStarted) {
+          request.detach();
         }
         throw discarded;
       } finally {
-        if (!begun) {
-          branch.effects().awaits(null);
-          asked.giveBack();
+        if (!bodyStarted) {
+          branch.effects().setAwaitedPermit(null);
+          request.release();
         }
       }
     }
 
     /** Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that wait. */
-    private Outcome runWhenThreadIsFree(Places.@Nullable Asked asked, long waitedMs) {
+    private Outcome runWhenThreadIsFree(EffectPermits.@Nullable PermitRequest request, long waitedMs) {
       if (!platformThread) {
-        return run(asked, waitedMs);
+        return run(request, waitedMs);
       }
       long requestedMs = context.services().clock().nowMs();
       try (EngineRuntime.PlatformPermit permit = context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
-        handleUntil(() -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+        handleSignalsUntil(() -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
         return branch.scope().pendingCancel() == null
-            ? run(asked, waitedMs + context.services().clock().nowMs() - requestedMs)
-            : cancelledInQueue();
+            ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
+            : cancelBeforeStart();
       }
     }
 
@@ -515,12 +515,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
      * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded, it may have run
      * on another node, so it is verified first; that needs no permit.
      */
-    private Outcome cancelledInQueue() {
-      if (!branch.journal().holdsIntent()) {
+    private Outcome cancelBeforeStart() {
+      if (!branch.journal().hasIntent()) {
         return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
       }
-      branch.journal().outputCommit();
-      return done(verified());
+      branch.journal().awaitOutputCommit();
+      return toOutcome(verify());
     }
 
     /**
@@ -529,40 +529,40 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
      * @param asked the permit to release when the body returns; null if none is needed
      * @param waitedMs the time spent waiting to start, which does not count towards timeouts
      */
-    private Outcome run(Places.@Nullable Asked asked, long waitedMs) {
-      branch.journal().outputCommit();
-      if (delivery == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecution()) {
-        return done(verified());
+    private Outcome run(EffectPermits.@Nullable PermitRequest asked, long waitedMs) {
+      branch.journal().awaitOutputCommit();
+      if (delivery == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecutionRight()) {
+        return toOutcome(verify());
       }
       String unreadable = context.payloads().unreadable(type);
       if (unreadable != null) {
         String message = "what effect " + name + " returns could not be read back, so it was not run: " + unreadable;
-        return done(lasting(failure(new PayloadException(message)), ""));
+        return toOutcome(markNonRetryable(logFailure(new PayloadException(message)), ""));
       }
-      Ran<T> ran;
+      Execution<T> ran;
       try {
-        ran = execute(body, limitMs(waitedMs), true, asked);
+        ran = execute(body, effectiveTimeoutMs(waitedMs), true, asked);
       } catch (Incarnation.ThreadDiscarded discarded) {
-        ended(LatencyRecorder.EffectEnd.INTERRUPTED);
+        recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
         throw discarded;
       }
       if (ran.cancelled() && ran.thrown() != null && delivery == Delivery.AT_LEAST_ONCE) {
-        ended(LatencyRecorder.EffectEnd.CANCELLED);
+        recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
         return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
       }
-      Result result = result(ran);
-      ended(end(result, ran.timedOut()));
-      return done(result instanceof Result.Unknown ? verified() : result);
+      Result result = toResult(ran);
+      recordLatency(classifyEnd(result, ran.timedOut()));
+      return toOutcome(result instanceof Result.Unknown ? verify() : result);
     }
 
-    private Result result(Ran<T> ran) {
+    private Result toResult(Execution<T> ran) {
       Throwable thrown = ran.thrown();
       return thrown == null
-          ? kept("what effect " + name + " returned", ran.value())
-          : failed(failure(thrown), ran.timedOut() || ran.cancelled(), cutShort(thrown));
+          ? encodeResult("what effect " + name + " returned", ran.value())
+          : classifyFailure(logFailure(thrown), ran.timedOut() || ran.cancelled(), isInterruptOrTimeout(thrown));
     }
 
-    private static LatencyRecorder.EffectEnd end(Result result, boolean timedOut) {
+    private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {
       return switch (result) {
         case Result.Value _ -> LatencyRecorder.EffectEnd.COMPLETED;
         case Result.Failure _ -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
@@ -571,78 +571,78 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /** Logs an exception and converts it to the form that the journal stores. */
-    private Result.Failure failure(Throwable thrown) {
-      try (WorkflowLog.Context _ = WorkflowLog.Context.of(context.info(), name, number)) {
-        return context.failure(shown(), thrown);
+    private Result.Failure logFailure(Throwable thrown) {
+      try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(context.info(), name, number)) {
+        return context.logFailure(description(), thrown);
       }
     }
 
-    private void begins() {
-      beganNanos = context.services().runtime().nanoTime();
-      timed.set(true);
+    private void startTimer() {
+      startNanos = context.services().runtime().nanoTime();
+      timerRunning.set(true);
     }
 
-    private void ended(LatencyRecorder.EffectEnd how) {
-      if (timed.compareAndSet(true, false)) {
-        long tookNanos = context.services().runtime().nanoTime() - beganNanos;
+    private void recordLatency(LatencyRecorder.EffectEnd how) {
+      if (timerRunning.compareAndSet(true, false)) {
+        long tookNanos = context.services().runtime().nanoTime() - startNanos;
         context.services().latencies().effectEnded(context.workflowType(), name, how, tookNanos);
       }
     }
 
     /** Returns the outcome to record after a timeout while the body still occupies the branch's thread. */
-    private Outcome late(Throwable overdue) {
-      ended(LatencyRecorder.EffectEnd.TIMED_OUT);
-      return done(failure(overdue));
+    private Outcome recordTimeout(Throwable overdue) {
+      recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
+      return toOutcome(logFailure(overdue));
     }
 
-    private String shown() {
+    private String description() {
       return "attempt " + number + " of effect " + name;
     }
 
-    private Outcome done(Result result) {
-      ArgumentPrints prints = number == 1 ? calledWith : null;
-      RunCounts.OfAttempt here = counts;
+    private Outcome toOutcome(Result result) {
+      ArgumentPrints prints = number == 1 ? argumentPrints : null;
+      RunCounts.AttemptCounts here = counts;
       Map<String, Long> counted = here == null || context.services().capabilities().format() < Format.THIRD ? Map.of() : here.own();
       return new Outcome.EffectDone(
-          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), shownInput, counted);
+          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), recordedInputJson, counted);
     }
 
     /** Encodes a value for the journal. If that fails, returns a failure stating that the effect has happened. */
-    private Result kept(String what, @Nullable T value) {
-      Result result = context.payload(what, type, value);
+    private Result encodeResult(String what, @Nullable T value) {
+      Result result = context.encodeResult(what, type, value);
       return result instanceof Result.Failure lost
-          ? lasting(lost, "; the effect was carried out, and is not run again")
+          ? markNonRetryable(lost, "; the effect was carried out, and is not run again")
           : result;
     }
 
     /** Marks a failure so that no retry policy runs the effect again. */
-    private static Result.Failure lasting(Result.Failure failure, String consequence) {
+    private static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
       List<String> supertypes = new ArrayList<>(failure.supertypes());
       supertypes.add(RETURNED);
       return new Result.Failure(failure.type(), failure.message() + consequence, supertypes, failure.origin());
     }
 
     /** How the execution of a body or verifier ended. */
-    private record Ran<R>(@Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
+    private record Execution<R>(@Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
 
     /**
      * Runs the body or the verifier under the lease.
      *
      * @param cancellable true for the body, false for the verifier
-     * @param asked the queue permit; null if none is needed
+     * @param request the queue permit; null if none is needed
      */
-    private <R> Ran<R> execute(
-        EffectBody<? extends @Nullable R> what, long limitMs, boolean cancellable, Places.@Nullable Asked asked) {
-      long term = branch.effects().epoch();
-      ReportedProgress progress = new ReportedProgress(context, branch, term, firstPosition);
+    private <R> Execution<R> execute(
+        EffectBody<? extends @Nullable R> what, long limitMs, boolean cancellable, EffectPermits.@Nullable PermitRequest request) {
+      long epoch = branch.effects().epoch();
+      ProgressReporter progress = new ProgressReporter(context, branch, epoch, firstPosition);
       Supplier<TimeoutException> overdue =
-          () -> new TimeoutException(progress.silent() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs));
+          () -> new TimeoutException(progress.heartbeatTimedOut() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs));
       boolean repeatable = delivery == Delivery.AT_LEAST_ONCE;
-      EffectSlot.RunningEffect running =
+      BranchEffects.RunningEffect running =
           branch.effects()
-              .begin(shown(), cancellable, limitMs, progress, repeatable ? () -> late(overdue.get()) : null, asked);
-      begun |= cancellable;
-      RunCounts.OfAttempt counting = context.counts().new OfAttempt();
+              .begin(description(), cancellable, limitMs, progress, repeatable ? () -> recordTimeout(overdue.get()) : null, request);
+      bodyStarted |= cancellable;
+      RunCounts.AttemptCounts counting = context.counts().new AttemptCounts();
       if (cancellable) {
         counts = counting;
       }
@@ -659,10 +659,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               progress,
               context.workflowType(),
               context.headers(),
-              number > 1 || !branch.journal().continuesOwn(position),
+              number > 1 || !branch.journal().followsOwnOutcome(position),
               counting);
       if (cancellable) {
-        begins();
+        startTimer();
       }
       EngineRuntime runtime = context.services().runtime();
       EngineRuntime.EffectRun here =
@@ -674,61 +674,61 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             EngineRuntime.@Nullable Cancellable alarm =
                 limitMs == NO_LIMIT
                     ? null
-                    : runtime.schedule(limitMs, () -> branch.effects().timedOut(running));
-            progress.watch(heartbeatMs, () -> branch.effects().timedOut(running));
+                    : runtime.schedule(limitMs, () -> branch.effects().onTimeout(running));
+            progress.watchHeartbeat(heartbeatTimeoutMs, () -> branch.effects().onTimeout(running));
             if (cancellable) {
-              runtime.atEffect(here, false);
+              runtime.onEffectBoundary(here, false);
             }
-            runtime.lend(
+            runtime.runApplicationCode(
                 () -> {
-                  try (WorkflowLog.Context _ = WorkflowLog.Context.of(context.info(), name, number)) {
-                    value.set(ScopedValue.where(Current.EFFECT, effect).call(() -> run(effect, what, cancellable)));
+                  try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(context.info(), name, number)) {
+                    value.set(ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect, what, cancellable)));
                   } catch (Throwable any) {
                     thrown.set(any);
                   }
                 });
             if (cancellable) {
-              runtime.atEffect(here, true);
+              runtime.onEffectBoundary(here, true);
             }
             if (alarm != null) {
               alarm.cancel();
             }
             progress.end();
-            branch.effects().returned(running, thrown.get() != null);
+            branch.effects().onBodyReturned(running, thrown.get() != null);
           };
       boolean platform = platformThread && cancellable;
       if (platform || !signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
         // A stuck body on the branch's thread forces a rebuild of the run. That must not affect other branches or
         // restart a verifier.
-        beside(running, platform, work);
+        runOnSeparateThread(running, platform, work);
       } else {
         work.run();
       }
       branch.effects().end();
       // Reporting a timeout for a transaction that has committed would hide its rows from the workflow.
       if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
-        return new Ran<>(running.wasLeft() ? null : value.get(), overdue.get(), true, running.cancelled());
+        return new Execution<>(running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
       }
-      return running.wasLeft()
-          ? new Ran<>(null, new InterruptedException("it was cancelled, and did not end"), false, true)
-          : new Ran<>(value.get(), thrown.get(), false, running.cancelled());
+      return running.isAbandoned()
+          ? new Execution<>(null, new InterruptedException("it was cancelled, and did not end"), false, true)
+          : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
     }
 
-    private <R extends @Nullable Object> R run(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
+    private <R extends @Nullable Object> R invoke(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
       return isBody
-          ? Interception.effect(context.services(), effect, () -> what.run(effect))
+          ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
           : what.run(effect);
     }
 
     /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
-    private void beside(EffectSlot.RunningEffect running, boolean platform, Runnable work) {
-      InheritedVariables inherited = branch.scope().inherited();
-      branch.effects().runBeside(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
-      handleUntil(running::isOver, false);
+    private void runOnSeparateThread(BranchEffects.RunningEffect running, boolean platform, Runnable work) {
+      InheritedVariables inherited = branch.scope().captureInheritedVariables();
+      branch.effects().runOnSeparateThread(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
+      handleSignalsUntil(running::isFinished, false);
     }
 
     /** Returns the timeout of an attempt that starts now. */
-    private long limitMs(long waitedMs) {
+    private long effectiveTimeoutMs(long waitedMs) {
       long leftMs =
           deadlineMs == NO_LIMIT ? NO_LIMIT : Math.max(1, deadlineMs + waitedMs - context.services().clock().nowMs());
       return Math.min(timeoutMs, leftMs);
@@ -739,20 +739,20 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
      * verifier rules the attempt out. That the target has no record of it is no proof, because a request may still be
      * in flight.
      */
-    private Result verified() {
-      EffectVerifier<T> asking = verifier;
-      if (asking == null) {
+    private Result verify() {
+      EffectVerifier<T> effectVerifier = verifier;
+      if (effectVerifier == null) {
         return Result.UNKNOWN;
       }
-      for (int asked = 1; ; asked++) {
+      for (int verifyAttempt = 1; ; verifyAttempt++) {
         // Not cancellable: a cancelled run needs to know what to compensate.
-        Ran<Verified<T>> ran = execute(asking::verify, timeoutMs, false, null);
+        Execution<Verified<T>> ran = execute(effectVerifier::verify, timeoutMs, false, null);
         Throwable thrown = ran.thrown();
         Verified<T> answer = ran.value();
         if (answer != null) {
           return switch (answer) {
             case Verified.Happened<T> happened ->
-                kept("what the verification of effect " + name + " returned", happened.value());
+                encodeResult("what the verification of effect " + name + " returned", happened.value());
             case Verified.RuledOut<T> _ ->
                 new Result.Failure(RULED_OUT, "it was begun, did not happen, and cannot happen any more", List.of());
             case Verified.Unknown<T> _ -> Result.UNKNOWN;
@@ -762,12 +762,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             "effect {} of {} cannot be verified (attempt {})",
             name,
             context.workflowId(),
-            asked,
-            thrown == null ? null : context.services().discreet(thrown));
-        if (asked == VERIFICATIONS) {
+            verifyAttempt,
+            thrown == null ? null : context.services().redact(thrown));
+        if (verifyAttempt == MAX_VERIFY_ATTEMPTS) {
           return Result.UNKNOWN;
         }
-        branch.pause(VERIFY_AGAIN_MS);
+        branch.pause(VERIFY_RETRY_DELAY_MS);
       }
     }
 
@@ -776,13 +776,13 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
      * effect is unknown. The retry policy may declare an exception thrown by the body as proof that the effect did not
      * happen, but a timeout or cancellation by the engine never counts as proof.
      */
-    private Result failed(Result.Failure failure, boolean timedOut, boolean cutShort) {
+    private Result classifyFailure(Result.Failure failure, boolean timedOut, boolean cutShort) {
       return delivery == Delivery.AT_MOST_ONCE && (timedOut || cutShort && !provesNotExecuted(failure))
           ? Result.UNKNOWN
           : failure;
     }
 
-    private static boolean cutShort(Throwable thrown) {
+    private static boolean isInterruptOrTimeout(Throwable thrown) {
       return thrown instanceof InterruptedException
           || thrown instanceof TimeoutException
           || thrown instanceof InterruptedIOException

@@ -34,9 +34,9 @@ final class ForkJoin {
   /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
-  private static final String LOST = "another branch was decisive";
-  private static final String DESERTED = "a signal's handler has failed in the branch above";
-  private static final int TOGETHER = -1;
+  private static final String LOST_RACE_REASON = "another branch was decisive";
+  private static final String HANDLER_FAILED_REASON = "a signal's handler has failed in the branch above";
+  private static final int NO_DECIDING_BRANCH = -1;
   private static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
 
   private final RunContext context;
@@ -55,34 +55,34 @@ final class ForkJoin {
    * Limits concurrency by starting branches in index order, each once enough others have succeeded. A branch that has
    * started on one node can therefore start on every node that has its journal, and nothing needs to be recorded.
    */
-  private final class Turns {
+  private final class ConcurrencyLimiter {
     private final List<? extends Task<?>> tasks;
-    private final int atOnce;
+    private final int maxConcurrency;
 
     // Guarded by the run's lock.
 
     private int succeeded;
 
     /** Whether all branches are being cancelled. Those that have not started see the cancellation when they do. */
-    private boolean over;
+    private boolean limitLifted;
 
-    Turns(List<? extends Task<?>> tasks, int atOnce) {
+    ConcurrencyLimiter(List<? extends Task<?>> tasks, int atOnce) {
       this.tasks = tasks;
-      this.atOnce = atOnce;
+      this.maxConcurrency = atOnce;
     }
 
     /** Blocks the branch's thread until the branch may start. */
-    void await(Branch branch, int index) {
-      if (index >= atOnce) {
-        branch.until(() -> over || index - succeeded < atOnce, RunHead.NEVER, true);
-        branch.moves();
+    void awaitStart(Branch branch, int index) {
+      if (index >= maxConcurrency) {
+        branch.parkUntil(() -> limitLifted || index - succeeded < maxConcurrency, RunHead.NEVER, true);
+        branch.markProgress();
       }
     }
 
     /** Lets the next branch start, unless the finished one failed, which is about to cancel them all. */
-    void ended(Task<?> task) {
+    void onBranchEnded(Task<?> task) {
       try (ShortLock _ = host.hold()) {
-        int next = atOnce + succeeded;
+        int next = maxConcurrency + succeeded;
         if (!task.failed()) {
           succeeded++;
           if (next < tasks.size()) {
@@ -94,9 +94,9 @@ final class ForkJoin {
     }
 
     /** Lifts the limit for all waiting branches. The caller wakes their threads. */
-    void over() {
+    void liftLimit() {
       try (ShortLock _ = host.hold()) {
-        over = true;
+        limitLifted = true;
       }
     }
   }
@@ -117,17 +117,17 @@ final class ForkJoin {
   }
 
   @SuppressWarnings("NullAway") // a value is null only if T may be
-  <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> codes, int atOnce) {
+  <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
       throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
     }
-    if (codes.isEmpty()) {
+    if (callables.isEmpty()) {
       return List.of();
     }
     List<Task<T>> tasks = new ArrayList<>();
-    int decidedBy = join(Outcome.Join.ALL, codes, tasks, Math.min(atOnce, MAX_BRANCHES));
-    if (decidedBy != TOGETHER) {
-      throw rethrown(tasks.get(decidedBy));
+    int decidedBy = forkAndJoin(Outcome.Join.ALL, callables, tasks, Math.min(atOnce, MAX_BRANCHES));
+    if (decidedBy != NO_DECIDING_BRANCH) {
+      throw toUnchecked(tasks.get(decidedBy));
     }
     List<T> values = new ArrayList<>();
     for (Task<T> task : tasks) {
@@ -137,26 +137,26 @@ final class ForkJoin {
   }
 
   @SuppressWarnings("NullAway") // a value is null only if T may be
-  <T extends @Nullable Object> T one(Outcome.Join join, List<? extends Callable<? extends T>> codes) {
-    if (codes.isEmpty()) {
+  <T extends @Nullable Object> T firstResult(Outcome.Join join, List<? extends Callable<? extends T>> callables) {
+    if (callables.isEmpty()) {
       throw new IllegalArgumentException("there is no branch that could be decisive");
     }
     List<Task<T>> tasks = new ArrayList<>();
-    int decidedBy = join(join, codes, tasks, MAX_BRANCHES);
+    int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);
     Task<T> decisive = tasks.get(Math.max(0, decidedBy));
     if (decisive.failed()) {
-      throw rethrown(decisive);
+      throw toUnchecked(decisive);
     }
     return decisive.value;
   }
 
   /**
    * Runs the branches, at most {@code atOnce} concurrently, until all have ended. Returns the index of the deciding
-   * branch, or {@link #TOGETHER} if no single branch decided.
+   * branch, or {@link #NO_DECIDING_BRANCH} if no single branch decided.
    */
-  private <T extends @Nullable Object> int join(
-      Outcome.Join join, List<? extends Callable<? extends T>> codes, List<Task<T>> tasks, int atOnce) {
-    int count = codes.size();
+  private <T extends @Nullable Object> int forkAndJoin(
+      Outcome.Join join, List<? extends Callable<? extends T>> callables, List<Task<T>> tasks, int atOnce) {
+    int count = callables.size();
     if (count > MAX_BRANCHES) {
       throw new IllegalArgumentException(
           count + " branches are more than the " + MAX_BRANCHES + " that may be forked at once; start children instead");
@@ -171,79 +171,79 @@ final class ForkJoin {
         });
     // If the fork is not in the journal yet, a branch's first outcome continues the parent's outcomes.
     long emptyBase = forkedHere[0] ? -1 : 0;
-    Turns turns = new Turns(tasks, atOnce);
-    start(parent, emptyBase, codes, tasks, turns);
+    ConcurrencyLimiter limiter = new ConcurrencyLimiter(tasks, atOnce);
+    startBranches(parent, emptyBase, callables, tasks, limiter);
     int decidedBy;
     try {
-      decidedBy = joined(() -> decide(join, tasks));
-      if (decidedBy != TOGETHER) {
-        turns.over();
-        release(tasks, tasks.get(decidedBy), LOST);
-        if (context.signals().handles()) {
-          joined(() -> allEnded(tasks));
+      decidedBy = awaitDecision(() -> decide(join, tasks));
+      if (decidedBy != NO_DECIDING_BRANCH) {
+        limiter.liftLimit();
+        cancelOthers(tasks, tasks.get(decidedBy), LOST_RACE_REASON);
+        if (context.signals().canRunHandlers()) {
+          awaitDecision(() -> outcomeIfAllFinished(tasks));
         }
       }
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
-      turns.over();
-      release(tasks, null, DESERTED);
+      limiter.liftLimit();
+      cancelOthers(tasks, null, HANDLER_FAILED_REASON);
       awaitEnd(parent, tasks);
       throw thrown;
     }
     awaitEnd(parent, tasks);
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
-    int told = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
-    if (told != TOGETHER && tasks.get(told).branch.scope().wasCancelled()) {
-      parent.scope().cancelDelivered();
+    int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
+    if (reportedIndex != NO_DECIDING_BRANCH && tasks.get(reportedIndex).branch.scope().wasCancelled()) {
+      parent.scope().markCancelDelivered();
     }
     return decidedBy;
   }
 
   /** Waits for the join decision, handling signals and updates in the meantime. */
-  private int joined(Branch.Waiting decision) {
-    return ((Outcome.Joined) context.waits().await(Operation.Joining::new, decision)).decidedBy();
+  private int awaitDecision(Branch.AwaitedEvent decision) {
+    return ((Outcome.Joined) context.waits().await(Operation.AwaitJoin::new, decision)).decidedBy();
   }
 
-  private <T extends @Nullable Object> void start(
-      Branch parent, long emptyBase, List<? extends Callable<? extends T>> codes, List<Task<T>> tasks, Turns turns) {
+  private <T extends @Nullable Object> void startBranches(
+      Branch parent, long emptyBase, List<? extends Callable<? extends T>> callables, List<Task<T>> tasks, ConcurrencyLimiter limiter) {
     long position = parent.journal().position();
-    InheritedVariables inherited = parent.scope().inherited();
-    List<BranchPath> paths = IntStream.range(0, codes.size()).mapToObj(i -> parent.path().child(position, i)).toList();
-    List<BranchHead> heads = incarnation.expect(paths);
+    InheritedVariables inherited = parent.scope().captureInheritedVariables();
+    List<BranchPath> paths = IntStream.range(0, callables.size()).mapToObj(i -> parent.path().child(position, i)).toList();
+    List<BranchHead> heads = incarnation.prepareForks(paths);
     try (ShortLock _ = host.hold()) {
-      for (int i = 0; i < codes.size(); i++) {
+      for (int i = 0; i < callables.size(); i++) {
         BranchPath path = paths.get(i);
         Task<T> task = new Task<>(incarnation.fork(path, heads.get(i), parent, emptyBase));
-        Callable<? extends T> code = codes.get(i);
+        Callable<? extends T> code = callables.get(i);
         int index = i;
         tasks.add(task);
         task.branch.start(
             context.workflowId() + "/" + path.label(),
             () -> {
-              turns.await(task.branch, index);
-              inherited.run(() -> run(task, code));
-              turns.ended(task);
+              limiter.awaitStart(task.branch, index);
+              inherited.run(() -> runBranch(task, code));
+              limiter.onBranchEnded(task);
             });
       }
     }
   }
 
-  private <T extends @Nullable Object> void run(Task<T> task, Callable<? extends T> code) {
+  private <T extends @Nullable Object> void runBranch(Task<T> task, Callable<? extends T> code) {
     Result result = DONE;
     try {
-      task.value = Interception.run(context, code);
+      task.value = Interception.runBranch(context, code);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
       task.thrown = thrown;
-      result = context.failure(thrown);
+      result = context.toFailure(thrown);
     }
-    if (task.branch.journal().take(new Operation.BranchEnd(result)) == null) {
+    if (task.branch.journal().replayNext(new Operation.BranchEnd(result)) == null) {
       task.branch.journal().produce(new Outcome.BranchEnded(result));
     }
-    task.branch.ended();
+    task.branch.markFinished();
   }
 
   private <T extends @Nullable Object> @Nullable Outcome decide(Outcome.Join join, List<Task<T>> tasks) {
@@ -258,11 +258,11 @@ final class ForkJoin {
         }
       }
     }
-    return all ? new Outcome.Joined(TOGETHER) : null;
+    return all ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
   }
 
   /** Cancels all unfinished branches except {@code decisive}. */
-  private <T extends @Nullable Object> void release(
+  private <T extends @Nullable Object> void cancelOthers(
       List<Task<T>> tasks, @Nullable Task<T> decisive, String reason) {
     try (ShortLock _ = host.hold()) {
       for (Task<T> task : tasks) {
@@ -271,29 +271,29 @@ final class ForkJoin {
         }
       }
       // Propagate the cancellation to the branches that they have forked.
-      incarnation.cancelRequested();
+      incarnation.onCancelRequested();
     }
   }
 
-  private <T extends @Nullable Object> @Nullable Outcome allEnded(List<Task<T>> tasks) {
+  private <T extends @Nullable Object> @Nullable Outcome outcomeIfAllFinished(List<Task<T>> tasks) {
     try (ShortLock _ = host.hold()) {
-      return areOver(tasks) ? new Outcome.Joined(TOGETHER) : null;
+      return areAllFinished(tasks) ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
     }
   }
 
   /** The caller must hold the run's lock. */
-  private static <T extends @Nullable Object> boolean areOver(List<Task<T>> tasks) {
+  private static <T extends @Nullable Object> boolean areAllFinished(List<Task<T>> tasks) {
     return tasks.stream().allMatch(task -> task.branch.isFinished());
   }
 
   private <T extends @Nullable Object> void awaitEnd(Branch parent, List<Task<T>> tasks) {
-    parent.until(() -> areOver(tasks));
+    parent.parkUntil(() -> areAllFinished(tasks));
     try (ShortLock _ = host.hold()) {
-      tasks.forEach(task -> incarnation.forget(task.branch));
+      tasks.forEach(task -> incarnation.removeIfFinished(task.branch));
     }
   }
 
-  private static RuntimeException rethrown(Task<?> task) {
+  private static RuntimeException toUnchecked(Task<?> task) {
     return switch (task.thrown) {
       case WorkflowCancelledException cancelled -> cancelled;
       case RuntimeException thrown -> thrown;

@@ -28,32 +28,32 @@ final class Interception {
   }
 
   /** Runs the code of a branch inside the interceptors. */
-  static <T extends @Nullable Object> T run(RunContext context, Callable<? extends T> code) throws Exception {
+  static <T extends @Nullable Object> T runBranch(RunContext context, Callable<? extends T> code) throws Exception {
     if (context.services().config().interceptors().isEmpty()) {
       return code.call();
     }
     BranchScope scope = context.branch().scope();
     Callable<T> own =
         () -> {
-          scope.intercepted = false;
+          scope.inInterceptor = false;
           try {
             return code.call();
           } finally {
-            scope.intercepted = true;
+            scope.inInterceptor = true;
           }
         };
     RunThread thread = new RunThread(context, context.branch());
-    scope.intercepted = true;
+    scope.inInterceptor = true;
     try {
-      return Interception.<T>around(context.services(), own, (each, next) -> each.run(thread, next), false);
+      return Interception.<T>runIntercepted(context.services(), own, (each, next) -> each.run(thread, next), false);
     } finally {
-      scope.intercepted = false;
+      scope.inInterceptor = false;
     }
   }
 
   /** Runs the body of a side effect inside the interceptors. */
-  static <T extends @Nullable Object> T effect(RunServices services, EffectContext effect, Callable<T> body) throws Exception {
-    return around(services, body, (each, next) -> each.effect(effect, next), true);
+  static <T extends @Nullable Object> T runEffect(RunServices services, EffectContext effect, Callable<T> body) throws Exception {
+    return runIntercepted(services, body, (each, next) -> each.effect(effect, next), true);
   }
 
   /**
@@ -61,12 +61,12 @@ final class Interception {
    *
    * @param mayPrevent whether an interceptor can prevent the code from running by throwing first
    */
-  private static <T extends @Nullable Object> T around(
+  private static <T extends @Nullable Object> T runIntercepted(
       RunServices services, Callable<T> code, Around<T> call, boolean mayPrevent) throws Exception {
     Callable<T> next = code;
     for (WorkflowInterceptor each : services.config().interceptors().reversed()) {
       Callable<T> inner = next;
-      next = () -> new Once<>(inner).inside(services, each, call, mayPrevent);
+      next = () -> new Once<>(inner).callThrough(services, each, call, mayPrevent);
     }
     return next.call();
   }
@@ -99,7 +99,7 @@ final class Interception {
     }
 
     @SuppressWarnings({"NullAway", "ReferenceEquality"}) // null only if T may be; the very exception that the code threw
-    T inside(RunServices services, WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent) throws Exception {
+    T callThrough(RunServices services, WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent) throws Exception {
       try {
         around.call(interceptor, this);
       } catch (Throwable failed) {
@@ -107,21 +107,21 @@ final class Interception {
           throw failed;
         }
         if (failed != thrown) {
-          LOG.warn("interceptor {} failed; the result of the wrapped code is not affected", interceptor, services.discreet(failed));
+          LOG.warn("interceptor {} failed; the result of the wrapped code is not affected", interceptor, services.redact(failed));
         }
       }
       if (!called) {
         return call();
       }
       if (thrown != null) {
-        throw Interception.<RuntimeException>sneaked(thrown);
+        throw Interception.<RuntimeException>sneakyThrow(thrown);
       }
       return value;
     }
   }
 
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the code's own exception, checked or not
-  private static <E extends Throwable> E sneaked(Throwable thrown) throws E {
+  private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }
 

@@ -19,7 +19,7 @@ record RecordedInput(@Nullable Object value) {
    * The length to which an oversized value is truncated. A character takes up to three bytes, or two if JSON escapes
    * it with a backslash.
    */
-  private static final int CUT_CHARS = MAX_BYTES / 3 - 50;
+  private static final int TRUNCATED_CHARS = MAX_BYTES / 3 - 50;
 
   /**
    * Encodes the input as JSON. An oversized input becomes a string with its prefix, and one that cannot be encoded
@@ -29,16 +29,16 @@ record RecordedInput(@Nullable Object value) {
     if (context.services().capabilities().format() < Format.THIRD) {
       return EffectDone.NO_INPUT;
     }
-    return switch (context.payload("the input of effect " + effect, Object.class, value)) {
+    return switch (context.encodeResult("the input of effect " + effect, Object.class, value)) {
       case Result.Value written when written.json().length <= MAX_BYTES -> written.json();
       case Result.Value written ->
-          text(context, Texts.start(Payloads.text(written.json()), CUT_CHARS) + "… (" + written.json().length + " bytes in all)");
-      case Result.Failure unwritten -> text(context, Texts.start("not recorded: " + unwritten.message(), CUT_CHARS));
+          encodeString(context, Texts.start(Payloads.text(written.json()), TRUNCATED_CHARS) + "… (" + written.json().length + " bytes in all)");
+      case Result.Failure unwritten -> encodeString(context, Texts.start("not recorded: " + unwritten.message(), TRUNCATED_CHARS));
       case Result.Unknown _ -> EffectDone.NO_INPUT;
     };
   }
 
-  private static byte[] text(RunContext context, String text) {
+  private static byte[] encodeString(RunContext context, String text) {
     byte[] json = context.payloads().encode("the input of an effect", String.class, Texts.storable(text));
     // Control characters take six bytes each in JSON, so the truncated string can still be too long.
     return json.length <= MAX_BYTES ? json : "\"too long to be recorded\"".getBytes(StandardCharsets.UTF_8);

@@ -45,7 +45,7 @@ public final class RunCode {
     type = services.capabilities().types().find(info.type(), info.version());
   }
 
-  private static final String TOO_EARLY = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
+  private static final String CHILD_HANDOVER_UNSUPPORTED = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
 
   /** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
   public static final class ContinueAsNew extends Error {
@@ -55,17 +55,17 @@ public final class RunCode {
     private final transient byte[] input;
 
     /** Whether the new run takes over this run's children. */
-    private final boolean children;
+    private final boolean transferChildren;
 
     ContinueAsNew(byte[] input, boolean children) {
       super("the workflow continues as a new run", null, false, false);
       this.input = input;
-      this.children = children;
+      this.transferChildren = children;
     }
   }
 
   /** Returns an error message if the type is not registered on this node, otherwise null. */
-  public @Nullable String missing() {
+  public @Nullable String missingCodeMessage() {
     return type != null
         ? null
         : "workflow type " + info.type() + " version " + info.version() + " is not registered on node "
@@ -73,7 +73,7 @@ public final class RunCode {
   }
 
   /** A hash of the code, by which nodes detect whether they run the same release. */
-  int print() {
+  int fingerprint() {
     return type == null ? 0 : CodePrint.of(type.code());
   }
 
@@ -102,21 +102,21 @@ public final class RunCode {
    */
   public void run(RunContext context, BooleanSupplier timedOut) {
     if (type == null) {
-      throw new IllegalStateException(missing());
+      throw new IllegalStateException(missingCodeMessage());
     }
     Branch branch = context.branch();
     Outcome.Ended end = run(type, context);
-    if (branch.journal().take(new Operation.End(end)) == null) {
-      if (end.handsOnChildren() && services.capabilities().format() < Format.THIRD) {
-        end = Outcome.Ended.of(Result.Failure.of(new IllegalStateException(TOO_EARLY)));
+    if (branch.journal().replayNext(new Operation.End(end)) == null) {
+      if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {
+        end = Outcome.Ended.of(Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
       }
       boolean continues = end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
-      Outcome.Ended kept = kept(!continues && timedOut.getAsBoolean() ? late(end.result()) : end);
+      Outcome.Ended kept = logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
       String release = services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
       Map<String, Long> counts = continues && services.capabilities().format() >= Format.THIRD ? context.counts().sums() : Map.of();
       Outcome.Reencrypted reencrypted = continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
-      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.handsOnChildren(), counts, reencrypted));
+      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.transfersChildren(), counts, reencrypted));
     }
   }
 
@@ -126,7 +126,7 @@ public final class RunCode {
       return Outcome.Reencrypted.NONE;
     }
     Reencryption reencryption = new Reencryption(services.config().envelopes());
-    return branch.withKeys(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
+    return branch.withCodec(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
   }
 
   /** Executes the workflow code. Anything that it throws becomes the run's result. */
@@ -138,7 +138,7 @@ public final class RunCode {
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
-      O result = Interception.run(context, () -> known.code().run(context, input));
+      O result = Interception.runBranch(context, () -> known.code().run(context, input));
       byte[] json = payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
       int max = services.config().limits().maxPayloadBytes();
       if (json.length > max) {
@@ -150,7 +150,7 @@ public final class RunCode {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
-      return Outcome.Ended.continued(next.input, next.children);
+      return Outcome.Ended.continued(next.input, next.transferChildren);
     } catch (WorkflowCancelledException cancelled) {
       RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
       return new Outcome.Ended(status, Result.Failure.of(cancelled));
@@ -163,7 +163,7 @@ public final class RunCode {
   private @Nullable Object decodeInput(Type inputType, Branch branch) {
     String what = "the input of " + info.workflowId();
     byte[] stored = takeInput(branch.incarnation());
-    byte[] json = branch.withKeys(() -> services.config().envelopes().open(what, stored));
+    byte[] json = branch.withCodec(() -> services.config().envelopes().open(what, stored));
     return Payloads.of(info.format()).decode(what, inputType, json);
   }
 
@@ -179,29 +179,29 @@ public final class RunCode {
     }
     RunInfo stored = services.reader().info(info.slot(), info.run());
     if (stored == null) {
-      incarnation.host().removed();
+      incarnation.host().closeAndDiscard();
       throw new Incarnation.ThreadDiscarded("the run was removed");
     }
     return stored.input();
   }
 
   /** Builds the end of a run that timed out before its code finished. */
-  private static Outcome.Ended late(Result came) {
-    Result.Failure late = Result.Failure.of(new TimeoutException(Outcome.Ended.LATE));
+  private static Outcome.Ended timedOutEnd(Result result) {
+    Result.Failure late = Result.Failure.of(new TimeoutException(Outcome.Ended.TIMEOUT_REASON));
     // Keep what the code threw, including failed compensations, as the cause.
-    Result.Failure cause = came instanceof Result.Failure failure ? failure : null;
+    Result.Failure cause = result instanceof Result.Failure failure ? failure : null;
     return new Outcome.Ended(
         RunStatus.TIMED_OUT,
         new Result.Failure(late.type(), late.message(), late.supertypes(), new Result.Origin(List.of(), cause, List.of())));
   }
 
   /** Converts an end to its stored form, and logs it if it is a failure. Called only on the active node. */
-  private Outcome.Ended kept(Outcome.Ended end) {
+  private Outcome.Ended logAndConvertEnd(Outcome.Ended end) {
     if (!(end.result() instanceof Result.Failure failure)) {
       return end;
     }
     if (end.status() != RunStatus.CANCELLED) {
-      services.failed(info.toString(), failure);
+      services.logFailure(info.toString(), failure);
     }
     return new Outcome.Ended(end.status(), failure.keptIn(info.format()));
   }

@@ -58,7 +58,7 @@ public final class RunContext implements RunOfFormat {
   private final Incarnation incarnation;
   private final RunInfo info;
   private final RunServices services;
-  private final SignalReception signals;
+  private final SignalDispatcher signals;
   private final BranchWaits waits;
   private final Payloads payloads;
   private final RunCounts counts;
@@ -71,7 +71,7 @@ public final class RunContext implements RunOfFormat {
     this.incarnation = incarnation;
     info = host.info();
     this.services = services;
-    signals = new SignalReception(this);
+    signals = new SignalDispatcher(this);
     waits = new BranchWaits(this, signals);
     payloads = Payloads.of(info.format());
     counts = new RunCounts(info.origin().counts());
@@ -104,36 +104,36 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, Class<? super T> type, T initial) {
-    return variable(name, type, type, initial, false);
+    return declareVariable(name, type, type, initial, false);
   }
 
   @Override
   public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial) {
-    return variable(name, type.type(), type.rawClass(), initial, true);
+    return declareVariable(name, type.type(), type.rawClass(), initial, true);
   }
 
   /** Returns the named variable, declaring it if needed. If {@code refines}, narrows an existing variable's type. */
-  private <T extends @Nullable Object> ReplicatedVar<T> variable(
+  private <T extends @Nullable Object> ReplicatedVar<T> declareVariable(
       String name, Type type, Class<?> raw, T initial, boolean refines) {
     Branch branch = branch();
     checkName("variable", name);
     Variable<?> known = branch.scope().variable(name);
     if (known == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
-      branch.scope().variable(name, variable);
+      branch.scope().registerVariable(name, variable);
       if (branch.path().equals(BranchPath.MAIN)) {
-        services.capabilities().types().declared(info, name, variable.written());
+        services.capabilities().types().recordVariable(info, name, variable.encodingType());
       }
       return variable;
     }
-    boolean isKnown = refines ? known.raw().isAssignableFrom(raw) : known.raw() == raw;
+    boolean isKnown = refines ? known.rawClass().isAssignableFrom(raw) : known.rawClass() == raw;
     if (!isKnown) {
       throw new IllegalArgumentException(
           "variable " + name + " of " + info.workflowId() + " holds " + known.type().getTypeName() + ", not "
               + type.getTypeName());
     }
     if (refines) {
-      known.refine(type);
+      known.refineType(type);
     }
     @SuppressWarnings("unchecked") // the same type, as was just checked
     Variable<T> variable = (Variable<T>) known;
@@ -255,22 +255,22 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
-    return forks().all(tasks, ForkJoin.MAX_BRANCHES);
+    return newForkJoin().all(tasks, ForkJoin.MAX_BRANCHES);
   }
 
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
-    return forks().all(tasks, atOnce);
+    return newForkJoin().all(tasks, atOnce);
   }
 
   @Override
   public <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks) {
-    return forks().one(Outcome.Join.ANY, tasks);
+    return newForkJoin().firstResult(Outcome.Join.ANY, tasks);
   }
 
   @Override
   public <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks) {
-    return forks().one(Outcome.Join.RACE, tasks);
+    return newForkJoin().firstResult(Outcome.Join.RACE, tasks);
   }
 
   @Override
@@ -287,12 +287,12 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
-    return children().of(id, resultType.type());
+    return children().handleFor(id, resultType.type());
   }
 
   @Override
   public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
-    return branch().scope().saga(steps);
+    return branch().scope().runSaga(steps);
   }
 
   @Override
@@ -310,14 +310,14 @@ public final class RunContext implements RunOfFormat {
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     Branch branch = branch();
-    branch.scope().checkIdle();
+    branch.scope().checkNotNested();
     if (!branch.path().equals(BranchPath.MAIN)) {
       throw new IllegalStateException("only the main branch of " + info.workflowId() + " can continue as a new run");
     }
     String what = "the input with which " + info.workflowId() + " continues";
     byte[] json = payloads.encodeStable(what, incarnation.host().code().nextInputType(input), input);
-    if (fitting(what, json) instanceof Result.Failure tooLarge) {
-      throw exception(what, tooLarge);
+    if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
+      throw toException(what, tooLarge);
     }
     throw new RunCode.ContinueAsNew(json, options.children());
   }
@@ -338,7 +338,7 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public UUID randomUuid() {
-    Outcome outcome = branch().perform(new Operation.DrawUuid(), () -> new Outcome.UuidDrawn(drawUuid()));
+    Outcome outcome = branch().perform(new Operation.GenerateUuid(), () -> new Outcome.UuidDrawn(generateUuid()));
     if (outcome instanceof Outcome.UuidDrawn drawn) {
       return drawn.uuid();
     }
@@ -353,7 +353,7 @@ public final class RunContext implements RunOfFormat {
   }
 
   /** Generates a UUID of version 4, variant 2 (RFC 9562, section 5.4). */
-  private UUID drawUuid() {
+  private UUID generateUuid() {
     long most = services.runtime().randomLong();
     long least = services.runtime().randomLong();
     return new UUID(most & ~0xF000L | 0x4000L, least & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
@@ -361,15 +361,15 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public <T extends @Nullable Object> T compute(String name, Class<? super T> type, Supplier<T> computation) {
-    return computed(name, type, computation);
+    return performCompute(name, type, computation);
   }
 
   @Override
   public <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation) {
-    return computed(name, type.type(), computation);
+    return performCompute(name, type.type(), computation);
   }
 
-  private <T extends @Nullable Object> T computed(String name, Type type, Supplier<T> computation) {
+  private <T extends @Nullable Object> T performCompute(String name, Type type, Supplier<T> computation) {
     checkName("computation", name);
     Outcome outcome =
         branch().perform(
@@ -378,15 +378,15 @@ public final class RunContext implements RunOfFormat {
               Result result;
               try {
                 T value = computation.get();
-                result = payload("what computation " + name + " returned", type, value);
+                result = encodeResult("what computation " + name + " returned", type, value);
               } catch (Throwable thrown) {
                 // Record errors too: otherwise only the active replica would throw, and all others would diverge.
-                result = failure("computation " + name, thrown);
+                result = logFailure("computation " + name, thrown);
               }
               return new Outcome.Computed(name, result);
             });
     if (outcome instanceof Outcome.Computed computed) {
-      return value("computation " + name, type, computed.result());
+      return decodeOrThrow("computation " + name, type, computed.result());
     }
     throw new IllegalStateException("not the outcome of a computation: " + outcome);
   }
@@ -398,18 +398,18 @@ public final class RunContext implements RunOfFormat {
       throw new IllegalArgumentException("the version of change " + changeId + " must be at least 1");
     }
     Branch branch = branch();
-    branch.scope().checkIdle();
+    branch.scope().checkNotNested();
     Integer known = branch.scope().version(changeId);
     if (known != null) {
       return known;
     }
-    int version = branch.journal().takeVersion(new Operation.MarkVersion(changeId));
+    int version = branch.journal().replayVersion(new Operation.MarkVersion(changeId));
     if (version == BranchJournal.NO_VERSION) {
       version = newest;
       branch.journal().produce(new Outcome.VersionMarked(changeId, newest));
     }
-    branch.scope().version(changeId, version);
-    services.changes().came(changeId, version);
+    branch.scope().putVersion(changeId, version);
+    services.changeListener().onChangeReached(changeId, version);
     return version;
   }
 
@@ -426,13 +426,13 @@ public final class RunContext implements RunOfFormat {
   @Override
   public void commit() {
     Branch branch = branch();
-    branch.scope().checkIdle();
-    branch.journal().outputCommit();
+    branch.scope().checkNotNested();
+    branch.journal().awaitOutputCommit();
   }
 
   // --------------------------------------------------------------------------------------------- internal
 
-  private ForkJoin forks() {
+  private ForkJoin newForkJoin() {
     return new ForkJoin(this, incarnation, incarnation.host());
   }
 
@@ -445,7 +445,7 @@ public final class RunContext implements RunOfFormat {
     }
   }
 
-  SignalReception signals() {
+  SignalDispatcher signals() {
     return signals;
   }
 
@@ -464,12 +464,12 @@ public final class RunContext implements RunOfFormat {
   }
 
   /** Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized. */
-  Result payload(String what, Type type, @Nullable Object value) {
+  Result encodeResult(String what, Type type, @Nullable Object value) {
     try {
-      return fitting(what, payloads.encode(what + " in " + info.workflowId(), type, value));
+      return checkPayloadSize(what, payloads.encode(what + " in " + info.workflowId(), type, value));
     } catch (Throwable failed) {
       // Includes errors from the value's own code: only the active replica sees them, so they must be recorded.
-      return failure(failed);
+      return toFailure(failed);
     }
   }
 
@@ -480,13 +480,13 @@ public final class RunContext implements RunOfFormat {
 
   /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // written as T; null only if T may be
-  <T extends @Nullable Object> T value(String what, Type type, Result result) {
+  <T extends @Nullable Object> T decodeOrThrow(String what, Type type, Result result) {
     return switch (result) {
       case Result.Value v -> {
-        incarnation.retainsJson(v.json().length);
+        incarnation.chargeJsonBytes(v.json().length);
         yield (T) payloads.decode("the outcome of " + what, type, v.json());
       }
-      case Result.Failure f -> throw exception(what, f);
+      case Result.Failure f -> throw toException(what, f);
       case Result.Unknown u ->
           throw new OutcomeUnknownException(
               what + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
@@ -494,7 +494,7 @@ public final class RunContext implements RunOfFormat {
   }
 
   /** Converts a recorded failure to an exception. Limit and payload exceptions keep their type; others are wrapped. */
-  static RuntimeException exception(String what, Result.Failure failure) {
+  static RuntimeException toException(String what, Result.Failure failure) {
     if (failure.type().equals(LimitExceededException.class.getName())) {
       return failure.explain(new LimitExceededException(failure.message()));
     }
@@ -505,31 +505,31 @@ public final class RunContext implements RunOfFormat {
   }
 
   /** Converts an exception to the form that this run's journal stores. */
-  Result.Failure failure(Throwable thrown) {
+  Result.Failure toFailure(Throwable thrown) {
     return Result.Failure.of(thrown).keptIn(info.format());
   }
 
   /** Logs an exception that only this node sees, and converts it to the form that the journal stores. */
-  Result.Failure failure(String what, Throwable thrown) {
+  Result.Failure logFailure(String what, Throwable thrown) {
     Result.Failure failure = Result.Failure.of(thrown);
-    services.failed(what + " of " + info.workflowId(), failure);
+    services.logFailure(what + " of " + info.workflowId(), failure);
     return failure.keptIn(info.format());
   }
 
   /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
-  Result fitting(String what, byte[] json) {
+  Result checkPayloadSize(String what, byte[] json) {
     int max = services.config().limits().maxPayloadBytes();
     return json.length <= max
         ? new Result.Value(json)
-        : failure(
+        : toFailure(
             new LimitExceededException(
                 what + " in " + info.workflowId() + " has " + json.length + " bytes as JSON, more than the " + max
                     + " that a payload may have"));
   }
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
-  byte[] opened(String what, byte[] stored) {
-    return Envelopes.isSealed(stored) ? branch().withKeys(() -> services.config().envelopes().open(what, stored)) : stored;
+  byte[] decrypt(String what, byte[] stored) {
+    return Envelopes.isSealed(stored) ? branch().withCodec(() -> services.config().envelopes().open(what, stored)) : stored;
   }
 
   /** Returns whether a cancellation has been delivered to the current branch. */

@@ -34,7 +34,7 @@ final class RunCounts {
   }
 
   /** The counters of an attempt in flight, on the node that runs it. */
-  final class OfAttempt implements EffectCounts {
+  final class AttemptCounts implements EffectCounts {
     private volatile Map<String, Long> own = Map.of();
 
     /** The amounts that this attempt has added. */

@@ -16,7 +16,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   private final RunContext context;
   private final Branch owner;
   private final String name;
-  private final Class<?> raw;
+  private final Class<?> rawClass;
 
   /** Written by the owning branch, which may add type arguments later. Also read by queries. */
   private volatile Type type;
@@ -32,14 +32,14 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     this.owner = owner;
     this.name = name;
     this.type = type;
-    this.raw = raw;
+    this.rawClass = raw;
     this.initial = initial;
     value = initial;
   }
 
   /** The initial value as JSON. Any thread. */
   public byte[] initialJson() {
-    return context.payloads().encode("variable " + name, written(), initial);
+    return context.payloads().encode("variable " + name, encodingType(), initial);
   }
 
   Type type() {
@@ -47,17 +47,17 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   }
 
   /** The class with which the variable was first declared. */
-  Class<?> raw() {
-    return raw;
+  Class<?> rawClass() {
+    return rawClass;
   }
 
   /** The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep their encoding. */
-  Type written() {
-    return context.info().format() == Format.FIRST ? raw : type;
+  Type encodingType() {
+    return context.info().format() == Format.FIRST ? rawClass : type;
   }
 
   /** Replaces the type with one that includes its type arguments. */
-  void refine(Type known) {
+  void refineType(Type known) {
     type = known;
   }
 
@@ -70,7 +70,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   public T get() {
     Branch reader = Branch.current();
     if (reader != null && reader != owner && !owner.isFinished() && !reader.scope().isWithin(owner.scope())) {
-      throw foreign("read");
+      throw wrongBranchException("read");
     }
     return InheritedVariables.valueOf(this, name, value);
   }
@@ -78,27 +78,27 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   @Override
   public void set(T changed) {
     if (context.branch() != owner) {
-      throw foreign("assigned");
+      throw wrongBranchException("assigned");
     }
     String what = "variable " + name;
     byte[] json =
         context
             .payloads()
-            .encodeStable(what + " of " + context.info().workflowId(), written(), changed);
+            .encodeStable(what + " of " + context.info().workflowId(), encodingType(), changed);
     Outcome outcome =
         owner.perform(
-            new Operation.Assign(name, json), () -> new Outcome.Assigned(name, context.fitting(what, json)));
+            new Operation.Assign(name, json), () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
     if (outcome instanceof Outcome.Assigned assigned && assigned.result() instanceof Result.Failure refused) {
-      throw RunContext.exception(what, refused);
+      throw RunContext.toException(what, refused);
     }
     value = changed;
     if (json.length != valueBytes) {
-      owner.incarnation().retainsJson(json.length - valueBytes);
+      owner.incarnation().chargeJsonBytes(json.length - valueBytes);
       valueBytes = json.length;
     }
   }
 
-  private IllegalStateException foreign(String what) {
+  private IllegalStateException wrongBranchException(String what) {
     return new IllegalStateException(
         "variable " + name + " of " + context.info().workflowId() + " belongs to another branch and cannot be " + what
             + " here: branches run in a nondeterministic order. Return the value from the branch, and assign it"

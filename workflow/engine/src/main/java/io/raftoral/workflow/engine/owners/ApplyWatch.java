@@ -11,12 +11,12 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Transfers leadership if the leader's apply thread is stalled while other nodes make progress. {@link Grants}
+ * Transfers leadership if the leader's apply thread is stalled while other nodes make progress. {@link LeaseGrantor}
  * measures apply lag relative to the leader, so it cannot detect that the leader itself is behind. The next leader
  * treats this process as unresponsive and reassigns its slots.
  *
  * <p>Lease renewal requests carry the sender's applied index. Leadership is transferred only if this node has applied
- * no entry for {@link PermitTimes#stuckMs}, and only to a node that has applied more. A leader that is merely slow
+ * no entry for {@link LeaseTimes#maxApplyLagMs}, and only to a node that has applied more. A leader that is merely slow
  * therefore stays, and leadership cannot circulate among nodes that are all stalled.
  *
  * <p>Role changes reach the engine on the stalled apply thread, so this class asks the driver whether this node is the
@@ -27,36 +27,36 @@ final class ApplyWatch {
   private static final Logger LOG = QueuedLog.of(ApplyWatch.class);
 
   private final EngineRuntime runtime;
-  private final PermitTimes times;
+  private final LeaseTimes times;
   private final Group group;
 
   private volatile boolean stopped;
 
   // Guarded by this.
-  /** This node's applied index when another node was first seen to be ahead; {@link #sinceNanos} is when that was. */
-  private long standsAtIndex = -1;
+  /** This node's applied index when another node was first seen to be ahead; {@link #stalledSinceNanos} is when that was. */
+  private long stalledIndex = -1;
 
-  private long sinceNanos;
+  private long stalledSinceNanos;
 
   /** When a request last arrived from a node that is ahead. */
-  private long heardNanos;
+  private long lastRequestNanos;
 
   /** The highest applied index reported before the stall timeout expired. A successor below it may be stalled too. */
   private long furthestIndex;
 
   /** The latest term in which this node started a transfer. */
-  private long handedTerm;
+  private long transferTerm;
 
-  ApplyWatch(EngineRuntime runtime, PermitTimes times, Group group) {
+  ApplyWatch(EngineRuntime runtime, LeaseTimes times, Group group) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
   }
 
   /** Checks a lease renewal request from another process against this node's {@code appliedIndex}. */
-  void heard(Request.AskPermit question, long appliedIndex) {
-    if (question.appliedIndex() > appliedIndex && isDue(question.appliedIndex(), appliedIndex) && !question.leaving()) {
-      group.status(raft -> begin(raft, question.holder().node(), appliedIndex));
+  void onRenewalRequest(Request.AskPermit request, long appliedIndex) {
+    if (request.appliedIndex() > appliedIndex && recordPeerAhead(request.appliedIndex(), appliedIndex) && !request.leaving()) {
+      group.status(raft -> beginTransfer(raft, request.holder().node(), appliedIndex));
     }
   }
 
@@ -64,36 +64,36 @@ final class ApplyWatch {
    * Records that another node is ahead. Returns whether the stall has timed out and that node is an eligible
    * successor.
    */
-  private synchronized boolean isDue(long othersIndex, long appliedIndex) {
+  private synchronized boolean recordPeerAhead(long othersIndex, long appliedIndex) {
     long nowNanos = runtime.nanoTime();
     // After a gap in the requests, the whole process may have been paused. Restart the timeout so that the apply
     // thread gets a chance to run.
-    if (appliedIndex != standsAtIndex || TimeUnit.NANOSECONDS.toMillis(nowNanos - heardNanos) > times.gapMs()) {
-      standsAtIndex = appliedIndex;
-      sinceNanos = nowNanos;
+    if (appliedIndex != stalledIndex || TimeUnit.NANOSECONDS.toMillis(nowNanos - lastRequestNanos) > times.pauseDetectionMs()) {
+      stalledIndex = appliedIndex;
+      stalledSinceNanos = nowNanos;
     }
-    heardNanos = nowNanos;
-    if (TimeUnit.NANOSECONDS.toMillis(nowNanos - sinceNanos) <= times.stuckMs()) {
+    lastRequestNanos = nowNanos;
+    if (TimeUnit.NANOSECONDS.toMillis(nowNanos - stalledSinceNanos) <= times.maxApplyLagMs()) {
       furthestIndex = Math.max(furthestIndex, othersIndex);
       return false;
     }
     return othersIndex >= furthestIndex;
   }
 
-  private void begin(Status raft, long successor, long appliedIndex) {
+  private void beginTransfer(Status raft, long successor, long appliedIndex) {
     // The list of successors is empty unless this node is the leader.
-    if (raft.successors().stream().anyMatch(peer -> peer.node() == successor) && isFirstIn(raft.term())) {
+    if (raft.successors().stream().anyMatch(peer -> peer.node() == successor) && tryClaimTransfer(raft.term())) {
       LOG.warn(
           "Node {} has applied nothing after index {} for {} ms and is transferring leadership to node {}; "
               + "check the stack trace of its apply thread",
-          raft.node(), appliedIndex, times.stuckMs(), successor);
-      ask(successor, raft.term());
+          raft.node(), appliedIndex, times.maxApplyLagMs(), successor);
+      transferWithRetry(successor, raft.term());
     }
   }
 
-  private synchronized boolean isFirstIn(long term) {
-    boolean first = term > handedTerm;
-    handedTerm = Math.max(handedTerm, term);
+  private synchronized boolean tryClaimTransfer(long term) {
+    boolean first = term > transferTerm;
+    transferTerm = Math.max(transferTerm, term);
     return first;
   }
 
@@ -101,15 +101,15 @@ final class ApplyWatch {
    * Requests a transfer, and retries with each voter in turn until the term ends. After the first attempt, the leader
    * grants no more leases in its term, so it must not give up.
    */
-  private void ask(long node, long term) {
+  private void transferWithRetry(long node, long term) {
     group.transferLeadership(node, term);
     runtime.schedule(
-        times.transferMs(),
+        times.transferTimeoutMs(),
         () ->
             group.status(
                 raft -> {
                   if (!stopped && raft.role() == RoleName.LEADER && raft.term() == term) {
-                    ask(after(node, raft.confState().voters()), term);
+                    transferWithRetry(nextVoter(node, raft.confState().voters()), term);
                   }
                 }));
   }
@@ -118,7 +118,7 @@ final class ApplyWatch {
    * Returns the next voter in round-robin order. This node is included: if it is the only voter left, the transfer
    * starts a new term.
    */
-  private static long after(long node, List<Long> voters) {
+  private static long nextVoter(long node, List<Long> voters) {
     return voters.stream().filter(voter -> voter > node).findFirst().orElse(voters.getFirst());
   }
 

@@ -53,39 +53,39 @@ public final class CommandRelay {
   /** The maximum size of a bundle. A single larger command is sent in a bundle of its own. */
   static final int MAX_BUNDLE_BYTES = 512 << 10;
 
-  static final int MAX_BUNDLE = 4_096;
+  static final int MAX_BUNDLE_COMMANDS = 4_096;
 
   /** The maximum size of all unsent commands. Further commands are refused. */
   static final long MAX_WAITING_BYTES = 64 << 20;
 
   /** The delay before an unacknowledged bundle is resent. */
-  static final long AGAIN_MS = 20;
+  static final long RESEND_DELAY_MS = 20;
 
   private static final long NOT_APPENDED = Long.MAX_VALUE;
   private static final long NO_RUN = 1L << 62;
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final EngineRuntime runtime;
-  private final PermitTimes times;
+  private final LeaseTimes times;
   private final Group group;
-  private final Courier courier;
+  private final PeerChannel channel;
   private final Holder self;
 
   /**
    * A no-op that replaces an expired command in a bundle that the leader may already have received. It is unique to
    * this process, so that another process's expired command is not mistaken for a local one.
    */
-  private final byte[] nothing;
+  private final byte[] noOp;
 
   /** Whether commands remain valid in later terms, which is the case when workflows have owners. */
   private final BooleanSupplier outlastsTerms;
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Proposed commands that have not been moved to {@link #next} yet. Accessed without the lock. */
-  private final Queue<Item> arrivals = new ConcurrentLinkedQueue<>();
+  /** Proposed commands that have not been moved to {@link #unsent} yet. Accessed without the lock. */
+  private final Queue<PendingCommand> arrivals = new ConcurrentLinkedQueue<>();
 
-  /** The size of the commands in {@link #arrivals} and {@link #next}. Accessed without the lock. */
+  /** The size of the commands in {@link #arrivals} and {@link #unsent}. Accessed without the lock. */
   private final AtomicLong waitingBytes = new AtomicLong();
 
   private volatile boolean stopped;
@@ -93,13 +93,13 @@ public final class CommandRelay {
   // Guarded by the lock.
 
   /** Commands that have not been sent in this term. */
-  private final ArrayDeque<Item> next = new ArrayDeque<>();
+  private final ArrayDeque<PendingCommand> unsent = new ArrayDeque<>();
 
   /** Commands sent in this term, in order, whose result is not known yet. */
-  private final ArrayDeque<Item> sent = new ArrayDeque<>();
+  private final ArrayDeque<PendingCommand> sent = new ArrayDeque<>();
 
-  private @Nullable Bundle underWay;
-  private long number;
+  private @Nullable Bundle inFlight;
+  private long bundleNumber;
   private RoleChange role = new RoleChange(0, Message.NOBODY, false);
 
   /** The term of the last applied entry. */
@@ -108,30 +108,30 @@ public final class CommandRelay {
   private long appliedIndex;
 
   /** A listener whose command is resubmitted after a leader change. */
-  public interface Lasting extends ProposalListener {
+  public interface RetryableListener extends ProposalListener {
     /** Whether the command is still needed. Must not take locks, because it is called with the relay's lock held. */
     boolean isWanted();
   }
 
   /** A command and its delivery state. */
-  private final class Item implements ProposalListener {
+  private final class PendingCommand implements ProposalListener {
     final byte[] command;
     final ProposalListener listener;
-    final long sinceNanos = runtime.nanoTime();
+    final long proposedNanos = runtime.nanoTime();
     volatile long index = NOT_APPENDED;
 
     /** Whether the command is known not to be in this term's log, and waits for the next term. */
-    boolean returned;
+    boolean awaitsNextTerm;
 
     boolean applied;
 
     /**
-     * Whether the command has expired, so that {@link #nothing} is sent instead. The leader may already have the
+     * Whether the command has expired, so that {@link #noOp} is sent instead. The leader may already have the
      * original.
      */
-    boolean givenUp;
+    boolean expired;
 
-    Item(byte[] command, ProposalListener listener) {
+    PendingCommand(byte[] command, ProposalListener listener) {
       this.command = command;
       this.listener = listener;
     }
@@ -144,14 +144,14 @@ public final class CommandRelay {
 
     @Override
     public void refused(Reason reason, long leader) {
-      locked(
+      withLock(
           () -> {
-            returned = reason == Reason.NOT_LEADER && isWanted() && sent.contains(this);
-            if (!returned) {
+            awaitsNextTerm = reason == Reason.NOT_LEADER && isWanted() && sent.contains(this);
+            if (!awaitsNextTerm) {
               sent.remove(this);
             }
           });
-      if (returned) {
+      if (awaitsNextTerm) {
         return;
       }
       if (lock.isHeldByCurrentThread()) {
@@ -163,9 +163,9 @@ public final class CommandRelay {
       }
     }
 
-    /** Sets {@link #applied} if the given bytes are this command, or the no-op that replaced it. */
-    void compare(byte[] entry, int from, int to, List<ProposalListener> lost) {
-      boolean replaced = givenUp && Arrays.equals(nothing, 0, nothing.length, entry, from, to);
+    /** Sets {@link #onApplied} if the given bytes are this command, or the no-op that replaced it. */
+    void markIfApplied(byte[] entry, int from, int to, List<ProposalListener> lost) {
+      boolean replaced = expired && Arrays.equals(noOp, 0, noOp.length, entry, from, to);
       if (replaced) {
         lost.add(listener);
       }
@@ -173,12 +173,12 @@ public final class CommandRelay {
     }
 
     /** Whether the command has expired under rule <b>Now or never</b>. */
-    boolean isTooLate() {
-      return runtime.nanoTime() - sinceNanos > times.permitMs() * NANOS_PER_MS && !isWanted();
+    boolean isExpired() {
+      return runtime.nanoTime() - proposedNanos > times.leaseMs() * NANOS_PER_MS && !isWanted();
     }
 
     boolean isWanted() {
-      return outlastsTerms.getAsBoolean() && listener instanceof Lasting lasting && lasting.isWanted();
+      return outlastsTerms.getAsBoolean() && listener instanceof RetryableListener lasting && lasting.isWanted();
     }
   }
 
@@ -186,9 +186,9 @@ public final class CommandRelay {
   private static final class Bundle {
     final long term;
     final long number;
-    final List<Item> items;
+    final List<PendingCommand> items;
 
-    Bundle(long term, long number, List<Item> items) {
+    Bundle(long term, long number, List<PendingCommand> items) {
       this.term = term;
       this.number = number;
       this.items = items;
@@ -198,19 +198,19 @@ public final class CommandRelay {
   /** Creates a relay. It sends nothing until {@link #role} reports a leader. */
   public CommandRelay(
       EngineRuntime runtime,
-      PermitTimes times,
+      LeaseTimes times,
       Group group,
-      Courier courier,
+      PeerChannel channel,
       Holder self,
       long appliedTerm,
       BooleanSupplier outlastsTerms) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
-    this.courier = courier;
+    this.channel = channel;
     this.self = self;
     // Older releases can apply this command too. Run numbers count up from 1, so no run ever has this number.
-    nothing = CommandCodec.encode(new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));
+    noOp = CommandCodec.encode(new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));
     this.appliedTerm = appliedTerm;
     this.outlastsTerms = outlastsTerms;
   }
@@ -227,12 +227,12 @@ public final class CommandRelay {
       refuse(List.of(listener), stopped ? Reason.STOPPED : Reason.OVERLOADED);
       return;
     }
-    arrivals.add(new Item(command, listener));
-    takeIn();
+    arrivals.add(new PendingCommand(command, listener));
+    drainArrivals();
   }
 
   /** Sends newly proposed commands. If another thread holds the lock, that thread sends them after unlocking. */
-  private void takeIn() {
+  private void drainArrivals() {
     while (!arrivals.isEmpty() && !lock.isHeldByCurrentThread() && lock.tryLock()) {
       try {
         send();
@@ -242,14 +242,14 @@ public final class CommandRelay {
     }
   }
 
-  private void locked(Runnable action) {
+  private void withLock(Runnable action) {
     lock.lock();
     try {
       action.run();
     } finally {
       lock.unlock();
     }
-    takeIn();
+    drainArrivals();
   }
 
   private void refuse(List<ProposalListener> listeners, Reason reason) {
@@ -262,32 +262,32 @@ public final class CommandRelay {
 
   /** Sends the unsent commands, if the leader is known and this node has applied an entry of its term. */
   private void send() {
-    for (Item item = arrivals.poll(); item != null; item = arrivals.poll()) {
+    for (PendingCommand item = arrivals.poll(); item != null; item = arrivals.poll()) {
       if (!stopped) {
-        next.addLast(item);
+        unsent.addLast(item);
       }
     }
-    if (next.isEmpty() || role.leader() == Message.NOBODY || role.term() != appliedTerm) {
+    if (unsent.isEmpty() || role.leader() == Message.NOBODY || role.term() != appliedTerm) {
       return;
     }
     List<ProposalListener> late = new ArrayList<>();
     if (role.leads()) {
-      while (!next.isEmpty()) {
-        Item item = takeNext();
-        if (item.isTooLate()) {
+      while (!unsent.isEmpty()) {
+        PendingCommand item = takeNext();
+        if (item.isExpired()) {
           late.add(item.listener);
           continue;
         }
         sent.addLast(item);
         group.propose(List.of(item.command), appliedTerm, item);
       }
-    } else if (underWay == null) {
-      List<Item> items = new ArrayList<>();
+    } else if (inFlight == null) {
+      List<PendingCommand> items = new ArrayList<>();
       long bytes = 0;
-      while (!next.isEmpty()
-          && (items.isEmpty() || items.size() < MAX_BUNDLE && bytes + next.getFirst().command.length <= MAX_BUNDLE_BYTES)) {
-        Item item = takeNext();
-        if (item.isTooLate()) {
+      while (!unsent.isEmpty()
+          && (items.isEmpty() || items.size() < MAX_BUNDLE_COMMANDS && bytes + unsent.getFirst().command.length <= MAX_BUNDLE_BYTES)) {
+        PendingCommand item = takeNext();
+        if (item.isExpired()) {
           late.add(item.listener);
           continue;
         }
@@ -295,86 +295,86 @@ public final class CommandRelay {
         items.add(item);
       }
       if (!items.isEmpty()) {
-        Bundle bundle = new Bundle(appliedTerm, ++number, items);
-        underWay = bundle;
-        bring(bundle, role.leader());
+        Bundle bundle = new Bundle(appliedTerm, ++bundleNumber, items);
+        inFlight = bundle;
+        sendBundle(bundle, role.leader());
       }
     }
     refuse(late, Reason.NOT_LEADER);
   }
 
-  private Item takeNext() {
-    Item item = next.removeFirst();
+  private PendingCommand takeNext() {
+    PendingCommand item = unsent.removeFirst();
     waitingBytes.addAndGet(-item.command.length);
     return item;
   }
 
-  private void bring(Bundle bundle, long leader) {
-    bundle.items.forEach(item -> item.givenUp |= item.isTooLate());
+  private void sendBundle(Bundle bundle, long leader) {
+    bundle.items.forEach(item -> item.expired |= item.isExpired());
     Request.Bundle request =
         new Request.Bundle(
-            self, bundle.term, bundle.number, bundle.items.stream().map(item -> item.givenUp ? nothing : item.command).toList());
+            self, bundle.term, bundle.number, bundle.items.stream().map(item -> item.expired ? noOp : item.command).toList());
     Futures.whenDone(
-        courier.ask(leader, request),
-        answer -> answered(bundle, answer),
-        failure -> answered(bundle, null));
+        channel.send(leader, request),
+        answer -> onResponse(bundle, answer),
+        failure -> onResponse(bundle, null));
   }
 
   /** Resends a bundle until it is acknowledged or a later term begins. */
-  private void bringAgain(Bundle bundle) {
-    locked(
+  private void resendBundle(Bundle bundle) {
+    withLock(
         () -> {
-          if (underWay == bundle && !stopped) {
+          if (inFlight == bundle && !stopped) {
             if (role.term() == bundle.term && role.leader() != Message.NOBODY && !role.leads()) {
-              bring(bundle, role.leader());
+              sendBundle(bundle, role.leader());
             } else {
-              runtime.schedule(AGAIN_MS, () -> bringAgain(bundle));
+              runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
             }
           }
         });
   }
 
-  private void answered(Bundle bundle, @Nullable Answer answer) {
+  private void onResponse(Bundle bundle, @Nullable Answer answer) {
     if (!(answer instanceof Answer.Taken taken)) {
-      runtime.schedule(AGAIN_MS, () -> bringAgain(bundle));
+      runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
       return;
     }
-    List<Runnable> told = new ArrayList<>();
-    locked(() -> answered(bundle, taken, told));
-    told.forEach(Runnable::run);
+    List<Runnable> callbacks = new ArrayList<>();
+    withLock(() -> onResponse(bundle, taken, callbacks));
+    callbacks.forEach(Runnable::run);
   }
 
-  private void answered(Bundle bundle, Answer.Taken taken, List<Runnable> told) {
-    if (underWay != bundle) {
+  private void onResponse(Bundle bundle, Answer.Taken taken, List<Runnable> callbacks) {
+    if (inFlight != bundle) {
       return;
     }
-    underWay = null;
+    inFlight = null;
     for (int i = 0; i < bundle.items.size(); i++) {
-      Item item = bundle.items.get(i);
+      PendingCommand item = bundle.items.get(i);
       if (i < taken.indexes().size()) {
         long index = taken.indexes().get(i);
         item.index = index;
-        told.add(() -> item.listener.appended(bundle.term, index));
+        callbacks.add(() -> item.listener.appended(bundle.term, index));
         if (!item.applied && index <= appliedIndex) {
           // This node received the entry as part of a snapshot, so the command's result is unknown.
-          told.add(() -> item.listener.refused(Reason.NOT_LEADER, Message.NOBODY));
+          callbacks.add(() -> item.listener.refused(Reason.NOT_LEADER, Message.NOBODY));
         } else if (!item.applied) {
           sent.addLast(item);
         }
       } else {
-        Reason reason = reason(taken.refusal());
+        Reason reason = parseReason(taken.refusal());
         if (reason == Reason.NOT_LEADER && item.isWanted()) {
-          item.returned = true;
+          item.awaitsNextTerm = true;
           sent.addLast(item);
         } else {
-          told.add(() -> item.listener.refused(reason, Message.NOBODY));
+          callbacks.add(() -> item.listener.refused(reason, Message.NOBODY));
         }
       }
     }
     send();
   }
 
-  private static Reason reason(String name) {
+  private static Reason parseReason(String name) {
     for (Reason reason : ProposalResult.Reason.values()) {
       if (reason.name().equals(name)) {
         return reason;
@@ -386,8 +386,8 @@ public final class CommandRelay {
   // ------------------------------------------------------------------------------------------ the apply thread
 
   /** Records the current leader and term. */
-  public void role(RoleChange change) {
-    locked(
+  public void onRoleChange(RoleChange change) {
+    withLock(
         () -> {
           role = change;
           send();
@@ -395,16 +395,16 @@ public final class CommandRelay {
   }
 
   /** Matches applied entries with sent commands. Called after all other listeners have been notified of the batch. */
-  public void applied(List<Committed> batch) {
+  public void onApplied(List<Committed> batch) {
     List<ProposalListener> lost = new ArrayList<>();
-    locked(
+    withLock(
         () -> {
           for (Committed entry : batch) {
             if (entry.term() > appliedTerm) {
-              termBegan(entry.term(), lost);
+              beginTerm(entry.term(), lost);
             }
-            if (entry instanceof Committed.Commands commands && !(sent.isEmpty() && underWay == null)) {
-              commands.read((bytes, at, length) -> applied(bytes, at, at + length, lost));
+            if (entry instanceof Committed.Commands commands && !(sent.isEmpty() && inFlight == null)) {
+              commands.read((bytes, at, length) -> matchApplied(bytes, at, at + length, lost));
             }
             appliedIndex = entry.index();
           }
@@ -413,22 +413,22 @@ public final class CommandRelay {
     refuse(lost, Reason.NOT_LEADER);
   }
 
-  private void applied(byte[] entry, int from, int to, List<ProposalListener> lost) {
-    Iterator<Item> order = sent.iterator();
+  private void matchApplied(byte[] entry, int from, int to, List<ProposalListener> lost) {
+    Iterator<PendingCommand> order = sent.iterator();
     while (order.hasNext()) {
-      Item first = order.next();
-      if (!first.returned) {
-        first.compare(entry, from, to, lost);
+      PendingCommand first = order.next();
+      if (!first.awaitsNextTerm) {
+        first.markIfApplied(entry, from, to, lost);
         if (first.applied) {
           order.remove();
         }
         return;
       }
     }
-    if (underWay != null) {
-      for (Item first : underWay.items) {
+    if (inFlight != null) {
+      for (PendingCommand first : inFlight.items) {
         if (!first.applied) {
-          first.compare(entry, from, to, lost);
+          first.markIfApplied(entry, from, to, lost);
           return;
         }
       }
@@ -439,19 +439,19 @@ public final class CommandRelay {
    * Starts a new term. Sent commands that have not been applied are lost; those still needed are queued for the new
    * leader.
    */
-  private void termBegan(long term, List<ProposalListener> lost) {
+  private void beginTerm(long term, List<ProposalListener> lost) {
     appliedTerm = term;
-    number = 0;
-    if (underWay != null) {
-      underWay.items.stream().filter(item -> !item.applied).forEach(sent::addLast);
-      underWay = null;
+    bundleNumber = 0;
+    if (inFlight != null) {
+      inFlight.items.stream().filter(item -> !item.applied).forEach(sent::addLast);
+      inFlight = null;
     }
     while (!sent.isEmpty()) {
-      Item item = sent.removeLast();
+      PendingCommand item = sent.removeLast();
       if (item.isWanted()) {
-        item.returned = false;
+        item.awaitsNextTerm = false;
         item.index = NOT_APPENDED;
-        next.addFirst(item);
+        unsent.addFirst(item);
         waitingBytes.addAndGet(item.command.length);
       } else {
         lost.addFirst(item.listener);
@@ -463,13 +463,13 @@ public final class CommandRelay {
    * Handles a restored snapshot that ends at {@code index} and {@code term}. The results of the commands in it are
    * unknown, and their proposers have already restarted from the new state.
    */
-  public void restored(long index, long term) {
+  public void onRestored(long index, long term) {
     List<ProposalListener> lost = new ArrayList<>();
-    locked(
+    withLock(
         () -> {
           appliedIndex = index;
           if (term > appliedTerm) {
-            termBegan(term, lost);
+            beginTerm(term, lost);
           }
           sent.removeIf(item -> item.index <= index && lost.add(item.listener));
           send();
@@ -480,11 +480,11 @@ public final class CommandRelay {
   /** Stops sending and discards pending commands. */
   public void stop() {
     stopped = true;
-    locked(
+    withLock(
         () -> {
-          next.clear();
+          unsent.clear();
           sent.clear();
-          underWay = null;
+          inFlight = null;
         });
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An owner lease is short, so that failover is fast. That would let every short pause abort effects that have run for hours. So an
  * owner reports the slots with long-running effects when it renews its lease, and the leader {@linkplain OwnerTable#marked marks} them
  * in the replicated table, where its successors find them. In a marked slot, effects that have started continue for a grace period
- * after the lease has lapsed, and {@link Grants} reassigns the slot correspondingly later. The rules, checked in {@code
+ * after the lease has lapsed, and {@link LeaseGrantor} reassigns the slot correspondingly later. The rules, checked in {@code
  * docs/spec/Grace.tla}:
  *
  * <ul>
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Inherited</b>: a new leader assumes that its predecessor granted a grace period in every marked slot at the last moment.
  * </ul>
  *
- * <p>Guarded by the lock of {@link Grants}.
+ * <p>Guarded by the lock of {@link LeaseGrantor}.
  */
 final class GraceMarks {
   private static final long NOT_APPENDED = Long.MAX_VALUE;
@@ -37,17 +37,17 @@ final class GraceMarks {
 
   private long proposedIndex = NOT_APPENDED;
 
-  GraceMarks(PermitTimes times) {
-    expiryNanos = TimeUnit.MILLISECONDS.toNanos(times.graceSilenceMs());
+  GraceMarks(LeaseTimes times) {
+    expiryNanos = TimeUnit.MILLISECONDS.toNanos(times.graceTimeoutMs());
   }
 
   /** Takes over the marks of earlier leaders, which granted no grace period after {@code lastGrantNanos}. */
   void inherit(BitSet marked, long lastGrantNanos) {
-    reported(marked, lastGrantNanos);
+    recordReported(marked, lastGrantNanos);
   }
 
   /** An owner has long-running effects in these slots. */
-  void reported(BitSet slots, long nowNanos) {
+  void recordReported(BitSet slots, long nowNanos) {
     slots.stream().forEach(slot -> reportedNanos.put(slot, nowNanos));
   }
 
@@ -65,12 +65,12 @@ final class GraceMarks {
   }
 
   /** The proposal is in the log at {@code index}. */
-  void appended(long index) {
+  void onAppended(long index) {
     proposedIndex = index;
   }
 
   /** The proposal was not appended. */
-  void refused() {
+  void onRefused() {
     proposed = null;
   }
 

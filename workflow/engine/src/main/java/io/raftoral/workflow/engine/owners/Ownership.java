@@ -33,15 +33,15 @@ public final class Ownership {
 
   private final Holder self;
   private final Group group;
-  private final Courier courier;
+  private final PeerChannel channel;
   private final CommandRelay relay;
-  private final Permit permit;
-  private final Intake intake;
-  private final Grants grants;
+  private final OwnerLease lease;
+  private final RelayReceiver relayReceiver;
+  private final LeaseGrantor grantor;
   private final ApplyWatch applyWatch;
-  private final boolean wanted;
+  private final boolean everyNodeConfigured;
   private final Policy policy;
-  private final PermitTimes times;
+  private final LeaseTimes times;
 
   private volatile PeerConnections connections = PeerConnections.UNKNOWN;
 
@@ -54,15 +54,15 @@ public final class Ownership {
   private volatile OwnerTable owners;
 
   /** How many slots this process has received from other owners. */
-  private final AtomicLong received = new AtomicLong();
+  private final AtomicLong receivedSlots = new AtomicLong();
 
-  /** How many slots this process owns; {@link #ownIds} counts only the workflow ID slots. Both are 0 at startup. */
-  private volatile int ownSlots;
+  /** How many slots this process owns; {@link #ownedIdSlotCount} counts only the workflow ID slots. Both are 0 at startup. */
+  private volatile int ownedSlotCount;
 
-  private volatile int ownIds;
+  private volatile int ownedIdSlotCount;
 
   /** The term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
-  private volatile long ledTerm = PASSIVE;
+  private volatile long leaderTerm = PASSIVE;
 
   private volatile long leader = Message.NOBODY;
   private volatile long appliedIndex;
@@ -70,7 +70,7 @@ public final class Ownership {
   /** The capabilities and ownership settings that the members have announced. */
   public interface Policy {
     /** Whether every member supports and has enabled executing workflows on every node. */
-    boolean everyNode();
+    boolean isEveryNodeEnabled();
 
     /** The cluster's format. */
     int format();
@@ -93,47 +93,47 @@ public final class Ownership {
   /**
    * Creates the ownership state of a process that has just started.
    *
-   * @param wanted whether this node is configured to execute workflows on every node
+   * @param everyNodeConfigured whether this node is configured to execute workflows on every node
    * @param owners the locally applied owner table
    * @param applied the last applied index and term
-   * @param giver receives the leader's requests to hand off slots
+   * @param handoffHandler receives the leader's requests to hand off slots
    */
   public Ownership(
       EngineRuntime runtime,
-      PermitTimes times,
+      LeaseTimes times,
       Group group,
-      Courier courier,
+      PeerChannel channel,
       Holder self,
-      boolean wanted,
+      boolean everyNodeConfigured,
       OwnerTable owners,
       SnapshotMetadata applied,
       LongSupplier clockMs,
       Policy policy,
-      Permit.Giver giver) {
+      OwnerLease.HandoffHandler handoffHandler) {
     this.self = self;
-    this.courier = courier;
-    this.wanted = wanted;
+    this.channel = channel;
+    this.everyNodeConfigured = everyNodeConfigured;
     this.policy = policy;
     this.times = times;
     this.owners = owners;
     appliedIndex = applied.index();
-    relay = new CommandRelay(runtime, times, group, courier, self, applied.term(), () -> this.owners.inForce());
-    permit =
-        new Permit(
-            runtime.steady(), times, () -> this.owners.version(), this::askLeader, giver, () -> this.owners.inForce() || policy.everyNode(),
+    relay = new CommandRelay(runtime, times, group, channel, self, applied.term(), () -> this.owners.isInEffect());
+    lease =
+        new OwnerLease(
+            runtime.isolatedTimers(), times, () -> this.owners.version(), this::requestRenewal, handoffHandler, () -> this.owners.isInEffect() || policy.isEveryNodeEnabled(),
             () -> connections.disconnectedPeers());
-    intake = new Intake(group, holder -> this.owners.holders().contains(holder));
-    grants = new Grants(runtime.steady(), times, group, self, owners, clockMs, policy, node -> connections.isGone(node));
-    applyWatch = new ApplyWatch(runtime.steady(), times, group);
+    relayReceiver = new RelayReceiver(group, holder -> this.owners.owners().contains(holder));
+    grantor = new LeaseGrantor(runtime.isolatedTimers(), times, group, self, owners, clockMs, policy, node -> connections.isGone(node));
+    applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
     this.group = group;
-    waiveLease(owners);
+    waiveLeaderLease(owners);
   }
 
   /**
    * With owners, nothing depends on the leader lease, so a failed leader's successor need not wait for it to expire.
    */
-  private void waiveLease(OwnerTable table) {
-    if (table.inForce()) {
+  private void waiveLeaderLease(OwnerTable table) {
+    if (table.isInEffect()) {
       group.waiveLease();
     }
   }
@@ -154,7 +154,7 @@ public final class Ownership {
    */
   public long epoch(int slot) {
     OwnerTable now = owners;
-    return !now.inForce() ? ledTerm : self.equals(now.holder(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
+    return !now.isInEffect() ? leaderTerm : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
   }
 
   /**
@@ -166,8 +166,8 @@ public final class Ownership {
   }
 
   /** Whether this process owns any slot or, if there are no owners, is the leader. */
-  public boolean acts() {
-    return owners.inForce() ? ownSlots > 0 : ledTerm != PASSIVE;
+  public boolean ownsAnyWorkflows() {
+    return owners.isInEffect() ? ownedSlotCount > 0 : leaderTerm != PASSIVE;
   }
 
   /**
@@ -175,30 +175,30 @@ public final class Ownership {
    * execution.
    */
   public boolean isShared() {
-    return owners.inForce() && policy.everyNode();
+    return owners.isInEffect() && policy.isEveryNodeEnabled();
   }
 
   /** The fraction of all workflows that this process executes, from 0 to 1. */
   public double share() {
-    return owners.inForce() ? (double) ownIds / OwnerTable.SLOTS : ledTerm != PASSIVE ? 1 : 0;
+    return owners.isInEffect() ? (double) ownedIdSlotCount / OwnerTable.SLOTS : leaderTerm != PASSIVE ? 1 : 0;
   }
 
   /** How many slots this process has received from other owners since it started. */
-  public long received() {
-    return received.get();
+  public long receivedSlots() {
+    return receivedSlots.get();
   }
 
   /**
    * Returns the fencing token for a side effect that starts now under {@code epoch}. A workflow's token never
    * decreases, and increases with each new owner.
    */
-  public long token(long epoch) {
+  public long fencingToken(long epoch) {
     return Math.max(epoch, owners.version());
   }
 
   /** Whether workflow commands are proposed through {@link #relay}. */
-  public boolean relays() {
-    return wanted || owners.inForce();
+  public boolean usesRelay() {
+    return everyNodeConfigured || owners.isInEffect();
   }
 
   /** The relay that forwards workflow commands to the leader. */
@@ -207,12 +207,12 @@ public final class Ownership {
   }
 
   /** This process's lease for running side effects. */
-  public Permit permit() {
-    return permit;
+  public OwnerLease lease() {
+    return lease;
   }
 
   /** From now on, closed connections end grace periods early. Call this before the process receives messages. */
-  public void observe(PeerConnections observed) {
+  public void observeConnections(PeerConnections observed) {
     connections = observed;
   }
 
@@ -226,109 +226,109 @@ public final class Ownership {
    * Without owners, the effects end with this node's leadership, so its followers are asked to tolerate a pause instead. Called by one
    * thread at a time.
    */
-  public void longRunning(BitSet slots) {
+  public void reportLongRunning(BitSet slots) {
     longRunning = slots;
-    boolean needed = !slots.isEmpty() && !owners.inForce();
+    boolean needed = !slots.isEmpty() && !owners.isInEffect();
     if (needed != electionGrace) {
       electionGrace = needed;
       group.requestElectionGrace(needed ? times.toleratedPauseMs() : 0);
     }
   }
 
-  private CompletableFuture<Answer> askLeader(boolean leaving, boolean closing, boolean busy, boolean urgent) {
-    List<Long> gone = owners.holders().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
-    Request.AskPermit question = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
-    long present = leader;
-    if (present == self.node()) {
-      return grants.ask(question);
+  private CompletableFuture<Answer> requestRenewal(boolean leaving, boolean closing, boolean busy, boolean urgent) {
+    List<Long> gone = owners.owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
+    Request.AskPermit request = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
+    long currentLeader = leader;
+    if (currentLeader == self.node()) {
+      return grantor.handleRenewal(request);
     }
-    return present == Message.NOBODY
+    return currentLeader == Message.NOBODY
         ? CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, "no leader is known"))
-        : courier.ask(present, question);
+        : channel.send(currentLeader, request);
   }
 
   /** Handles a request from another process. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return switch (request) {
       case Request.AskPermit question -> {
-        if (owners.inForce()) {
-          applyWatch.heard(question, appliedIndex);
+        if (owners.isInEffect()) {
+          applyWatch.onRenewalRequest(question, appliedIndex);
         }
-        yield grants.ask(question);
+        yield grantor.handleRenewal(question);
       }
-      case Request.Bundle bundle -> intake.take(bundle);
+      case Request.Bundle bundle -> relayReceiver.receive(bundle);
     };
   }
 
   // ------------------------------------------------------------------------------------------ the apply thread
 
   /** Handles a change of this node's role or of the leader. */
-  public void role(RoleChange change) {
+  public void onRoleChange(RoleChange change) {
     leader = change.leader();
     if (change.leads()) {
-      grants.elected(change.quietNanos());
+      grantor.onElected(change.quietNanos());
     }
-    relay.role(change);
+    relay.onRoleChange(change);
     if (change.leader() != Message.NOBODY) {
-      permit.meet();
+      lease.renewWithNewLeader();
     }
   }
 
   /** Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
-  public void leads(long term) {
-    ledTerm = term;
-    intake.leads(term);
-    grants.leads(term);
+  public void setLeaderTerm(long term) {
+    leaderTerm = term;
+    relayReceiver.setLeaderTerm(term);
+    grantor.setLeaderTerm(term);
   }
 
   /** Handles a change of the owner table. */
-  public void owners(OwnerTable changed) {
-    if (owners.inForce()) {
+  public void onTableChanged(OwnerTable changed) {
+    if (owners.isInEffect()) {
       BitSet more = changed.slots(self);
       more.andNot(owners.slots(self));
-      received.addAndGet(more.cardinality());
+      receivedSlots.addAndGet(more.cardinality());
     } else {
-      waiveLease(changed);
+      waiveLeaderLease(changed);
     }
     owners = changed;
     BitSet own = changed.slots(self);
-    ownSlots = own.cardinality();
-    ownIds = own.get(0, OwnerTable.SLOTS).cardinality();
-    grants.applied(changed);
-    permit.look();
+    ownedSlotCount = own.cardinality();
+    ownedIdSlotCount = own.get(0, OwnerTable.SLOTS).cardinality();
+    grantor.onTableChanged(changed);
+    lease.startRenewingIfNeeded();
   }
 
   /**
    * Starts renewing and granting leases if that is now needed. Call this when the members or their announcements may
    * have changed.
    */
-  public void look() {
-    permit.look();
-    grants.look();
+  public void onMembersChanged() {
+    lease.startRenewingIfNeeded();
+    grantor.startChecksIfNeeded();
   }
 
   /** Handles applied entries. Called after all other listeners have been notified of the batch. */
-  public void applied(List<Committed> batch) {
-    relay.applied(batch);
+  public void onApplied(List<Committed> batch) {
+    relay.onApplied(batch);
     appliedUpTo(batch.getLast().index());
   }
 
   /** Handles a restored snapshot that ends at {@code index} and {@code term}. */
-  public void restored(long index, long term) {
-    relay.restored(index, term);
+  public void onRestored(long index, long term) {
+    relay.onRestored(index, term);
     appliedUpTo(index);
   }
 
   private void appliedUpTo(long index) {
     appliedIndex = index;
-    grants.appliedUpTo(index);
+    grantor.appliedUpTo(index);
   }
 
   /** Stops relaying commands, and renewing and granting leases. */
   public void stop() {
     relay.stop();
-    permit.stop();
+    lease.stop();
     applyWatch.stop();
-    grants.leads(PASSIVE);
+    grantor.setLeaderTerm(PASSIVE);
   }
 }

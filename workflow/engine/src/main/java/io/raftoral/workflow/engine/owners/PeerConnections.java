@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.owners;
 
 /**
- * The state of this process's connections to the other members. A seam, like {@link Courier}. Thread-safe; never
+ * The state of this process's connections to the other members. A seam, like {@link PeerChannel}. Thread-safe; never
  * blocks.
  */
 public interface PeerConnections {

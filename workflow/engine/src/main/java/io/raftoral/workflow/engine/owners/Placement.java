@@ -1,6 +1,6 @@
 package io.raftoral.workflow.engine.owners;
 
-import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Part;
+import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Assignment;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -20,21 +20,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class Placement {
   /** An owner may exceed its fair share by one part in this many before slots move. */
-  private static final int TOLERANCE = 20;
+  private static final int TOLERANCE_DIVISOR = 20;
 
   static final Comparator<Holder> BY_NODE = Comparator.comparingLong(Holder::node).thenComparingLong(Holder::life);
 
   /**
    * A request to hand off a number of slots to another process.
    *
-   * @param of the type-specific slots to choose from; empty for workflow ID slots
+   * @param candidates the type-specific slots to choose from; empty for workflow ID slots
    */
-  record Gift(Holder to, int slots, BitSet of) {}
+  record Handoff(Holder to, int slotCount, BitSet candidates) {}
 
   /** Finds the candidates for owning a type that only some nodes can run. */
-  interface Suited {
+  interface TypeCandidates {
     /** Returns the live processes that can run the type; only {@link Holder#NOBODY} if there are none. */
-    Collection<Holder> to(TypeVersion type);
+    Collection<Holder> forType(TypeVersion type);
   }
 
   private Placement() {}
@@ -43,32 +43,32 @@ final class Placement {
    * Distributes the slots of {@code gone} so that the recipients end up with roughly equal shares. The slots of a type
    * that none of them can run become unowned.
    *
-   * @param heirs the candidates for the workflow ID slots; if empty, those slots do not move
+   * @param recipients the candidates for the workflow ID slots; if empty, those slots do not move
    */
-  static List<Part> inherited(OwnerTable owners, Holder gone, Collection<Holder> heirs, Suited suited) {
+  static List<Assignment> reassign(OwnerTable owners, Holder gone, Collection<Holder> recipients, TypeCandidates candidates) {
     Map<Holder, BitSet> parts = new LinkedHashMap<>();
     BitSet slots = owners.slots(gone);
-    if (!heirs.isEmpty()) {
-      spread(slots.get(0, OwnerTable.SLOTS), shares(owners, heirs), parts);
+    if (!recipients.isEmpty()) {
+      spread(slots.get(0, OwnerTable.SLOTS), shares(owners, recipients), parts);
     }
     for (TypeVersion type : owners.types()) {
       BitSet own = owners.slots(type);
       own.and(slots);
       if (!own.isEmpty()) {
-        spread(own, shares(owners, type, suited.to(type)), parts);
+        spread(own, shares(owners, type, candidates.forType(type)), parts);
       }
     }
     parts.remove(gone);
-    List<Part> all = new ArrayList<>();
-    parts.forEach((heir, share) -> all.add(new Part(share, heir)));
+    List<Assignment> all = new ArrayList<>();
+    parts.forEach((heir, share) -> all.add(new Assignment(share, heir)));
     return all;
   }
 
   private static void spread(BitSet slots, Map<Holder, Integer> shares, Map<Holder, BitSet> parts) {
     for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-      Holder poorest = poorest(shares);
-      shares.merge(poorest, 1, Integer::sum);
-      parts.computeIfAbsent(poorest, any -> new BitSet()).set(slot);
+      Holder leastLoaded = leastLoaded(shares);
+      shares.merge(leastLoaded, 1, Integer::sum);
+      parts.computeIfAbsent(leastLoaded, any -> new BitSet()).set(slot);
     }
   }
 
@@ -77,25 +77,25 @@ final class Placement {
    *
    * @param targets the processes that should own equal shares; all others hand off all their slots
    */
-  static Map<Holder, Gift> gifts(OwnerTable owners, Collection<Holder> targets) {
-    Map<Holder, Gift> gifts = new LinkedHashMap<>();
+  static Map<Holder, Handoff> idHandoffs(OwnerTable owners, Collection<Holder> targets) {
+    Map<Holder, Handoff> handoffs = new LinkedHashMap<>();
     if (targets.isEmpty()) {
-      return gifts;
+      return handoffs;
     }
     int fair = (OwnerTable.SLOTS + targets.size() - 1) / targets.size();
     Map<Holder, Integer> shares = shares(owners, targets);
-    for (Map.Entry<Holder, Integer> giver : owners.shares().entrySet()) {
-      boolean stays = shares.containsKey(giver.getKey());
-      int surplus = stays ? giver.getValue() - fair : giver.getValue();
-      Holder poorest = poorest(shares);
-      int missing = fair - shares.getOrDefault(poorest, 0);
+    for (Map.Entry<Holder, Integer> owner : owners.shares().entrySet()) {
+      boolean stays = shares.containsKey(owner.getKey());
+      int surplus = stays ? owner.getValue() - fair : owner.getValue();
+      Holder leastLoaded = leastLoaded(shares);
+      int missing = fair - shares.getOrDefault(leastLoaded, 0);
       int slots = Math.min(surplus, Math.max(missing, stays ? 0 : 1));
-      if (slots > (stays ? fair / TOLERANCE : 0) && !poorest.equals(giver.getKey())) {
-        gifts.put(giver.getKey(), new Gift(poorest, slots, new BitSet()));
-        shares.merge(poorest, slots, Integer::sum);
+      if (slots > (stays ? fair / TOLERANCE_DIVISOR : 0) && !leastLoaded.equals(owner.getKey())) {
+        handoffs.put(owner.getKey(), new Handoff(leastLoaded, slots, new BitSet()));
+        shares.merge(leastLoaded, slots, Integer::sum);
       }
     }
-    return gifts;
+    return handoffs;
   }
 
   /**
@@ -104,8 +104,8 @@ final class Placement {
    *
    * @param firstType the index of the type to check first, modulo the number of types
    */
-  static @Nullable Gift giftOfType(OwnerTable owners, Holder giver, Suited suited, long firstType) {
-    BitSet all = owners.slots(giver);
+  static @Nullable Handoff typeHandoff(OwnerTable owners, Holder owner, TypeCandidates candidates, long firstType) {
+    BitSet all = owners.slots(owner);
     if (all.length() <= OwnerTable.SLOTS) {
       return null;
     }
@@ -117,12 +117,12 @@ final class Placement {
       if (own.isEmpty()) {
         continue;
       }
-      Map<Holder, Integer> shares = shares(owners, type, suited.to(type));
-      int fair = (OwnerTable.SLOTS_OF_TYPE + shares.size() - 1) / shares.size();
-      int surplus = own.cardinality() - (shares.containsKey(giver) ? fair : 0);
+      Map<Holder, Integer> shares = shares(owners, type, candidates.forType(type));
+      int fair = (OwnerTable.SLOTS_PER_TYPE + shares.size() - 1) / shares.size();
+      int surplus = own.cardinality() - (shares.containsKey(owner) ? fair : 0);
       if (surplus > 0) {
-        Holder poorest = poorest(shares);
-        return new Gift(poorest, Math.min(surplus, Math.max(1, fair - shares.getOrDefault(poorest, 0))), own);
+        Holder leastLoaded = leastLoaded(shares);
+        return new Handoff(leastLoaded, Math.min(surplus, Math.max(1, fair - shares.getOrDefault(leastLoaded, 0))), own);
       }
     }
     return null;
@@ -141,7 +141,7 @@ final class Placement {
     return shares;
   }
 
-  private static Holder poorest(Map<Holder, Integer> shares) {
+  private static Holder leastLoaded(Map<Holder, Integer> shares) {
     return shares.entrySet().stream().min(Map.Entry.comparingByValue()).orElseThrow().getKey();
   }
 }

@@ -99,7 +99,7 @@ public final class CrashGuard {
   // ------------------------------------------------------------------------------------------ admission
 
   /** Whether a run may get threads now. If not, it is blocked, or is loaded when it may. Needs the run's lock. */
-  public boolean admits(RunHost host) {
+  public boolean tryAdmit(RunHost host) {
     Suspect suspect = suspects.get(host.info().run());
     if (suspect != null && suspect.isQuarantined()) {
       host.block(quarantineProblem(host.info(), suspect));
@@ -112,14 +112,14 @@ public final class CrashGuard {
       return !recovering || host.isActive();
     }
     if (host.isActive()) {
-      return probation.admits(suspect, rank(suspect), host);
+      return probation.tryAdmit(suspect, rank(suspect), host);
     }
     probation.withdraw(suspect.run(), rank(suspect));
     return false;
   }
 
   /** Whether a run's code may be replayed to answer a search. */
-  public boolean admitsRehearsal(long run) {
+  public boolean allowsVersionProbe(long run) {
     Suspect suspect = suspects.get(run);
     return !safeMode && (suspect == null || !suspect.isOnProbation());
   }
@@ -152,7 +152,7 @@ public final class CrashGuard {
   /** Forgets suspects that are no longer open. Reads the store in the background. */
   public void forgetFinished(StateReader reader) {
     if (!suspects.isEmpty() && !stopped) {
-      runtime.background(() -> sorted().forEach(suspect -> forgetIfFinished(suspect, reader)));
+      runtime.runInBackground(() -> sorted().forEach(suspect -> forgetIfFinished(suspect, reader)));
     }
   }
 
@@ -209,7 +209,7 @@ public final class CrashGuard {
 
   private void saveLater() {
     if (unsaved.compareAndSet(false, true) && !stopped) {
-      runtime.background(this::save);
+      runtime.runInBackground(this::save);
     }
   }
 

@@ -48,7 +48,7 @@ final class Probation {
    *
    * @param rank unique; the lowest is tried first
    */
-  synchronized boolean admits(Suspect suspect, int rank, RunHost host) {
+  synchronized boolean tryAdmit(Suspect suspect, int rank, RunHost host) {
     if (admitted.contains(suspect.run())) {
       return true;
     }
@@ -66,7 +66,7 @@ final class Probation {
   private void schedule() {
     if (!scheduled) {
       scheduled = true;
-      runtime.pulse(intervalMs, () -> nextTrial().forEach(host -> host.residency().load()));
+      runtime.schedulePoll(intervalMs, () -> nextTrial().forEach(host -> host.residency().load()));
     }
   }
 

@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.engine.limiter.Lingering;
+import io.raftoral.workflow.engine.limiter.LingerBuffer;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * woken. Code that changes anything a condition depends on marks the thread as woken under the same lock, so no wakeup
  * is lost.
  */
-public final class Branch implements Lingering.Sender {
+public final class Branch implements LingerBuffer.Sender {
   /** The idle deadline of a thread that is not waiting for an external event. */
   public static final long NOT_IDLE = -1;
 
@@ -46,19 +46,19 @@ public final class Branch implements Lingering.Sender {
   private final @Nullable Branch parent;
   private final BranchJournal journal;
   private final BranchScope scope;
-  private final EffectSlot effects;
+  private final BranchEffects effects;
   private final CrashGuard.Tracker tracker;
 
   // Written by the branch's thread, read by any thread.
 
   /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
-  private volatile long movedNanos;
+  private volatile long lastProgressNanos;
 
   /** Whether the thread has ever waited for an external event or called a side effect. */
-  private volatile boolean waited;
+  private volatile boolean hasWaited;
 
   /** The long-running operation in progress, or null. */
-  private volatile @Nullable Operation asked;
+  private volatile @Nullable Operation currentOperation;
 
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
@@ -68,16 +68,16 @@ public final class Branch implements Lingering.Sender {
   private EngineRuntime.@Nullable EngineThread thread;
   private boolean parked;
 
-  /** Whether a deferred wakeup is pending in {@link Laggards}. */
-  private boolean lags;
+  /** Whether a deferred wakeup is pending in {@link ShadowWakeups}. */
+  private boolean wakeupDeferred;
 
   /** The deadline of the current wait, on the group's clock; {@link #NOT_IDLE} for a wait on this node's own work. */
   private long idleUntilMs = NOT_IDLE;
 
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
-  private long reportedMs;
+  private long progressReportedMs;
 
-  private boolean over;
+  private boolean finished;
   private boolean abandoned;
 
   /** Whether the watchdog has found the thread overdue, and the thread has not parked since. */
@@ -85,7 +85,7 @@ public final class Branch implements Lingering.Sender {
 
   /** The event that a branch waits for at the end of its journal, on the active node. */
   @FunctionalInterface
-  public interface Waiting {
+  public interface AwaitedEvent {
     /**
      * Returns the event's outcome, or null if it has not occurred. Reads applied state, and is called again whenever
      * something is applied to the run.
@@ -101,12 +101,12 @@ public final class Branch implements Lingering.Sender {
     }
 
     /** When to poll again even if nothing is applied, on the group's clock. */
-    default long untilMs() {
+    default long deadlineMs() {
       return RunHead.NEVER;
     }
 
     /** The workflow ID of the awaited child, or empty. A child's end wakes only the threads that name it here. */
-    default String child() {
+    default String awaitedChildId() {
       return "";
     }
 
@@ -136,12 +136,12 @@ public final class Branch implements Lingering.Sender {
     this.path = path;
     this.parent = parent;
     long startedMs = host.info().startedMs();
-    long begunMs = parent == null ? startedMs : parent.journal.filledMs();
+    long begunMs = parent == null ? startedMs : parent.journal.lastOutcomeMs();
     journal = new BranchJournal(this, host, services, head, emptyBase, begunMs);
     scope =
         new BranchScope(
             this, host, services, parent == null ? null : parent.scope, parent == null ? startedMs : parent.scope.latestMs);
-    effects = new EffectSlot(host, services, this);
+    effects = new BranchEffects(host, services, this);
     tracker = newTracker();
   }
 
@@ -174,39 +174,39 @@ public final class Branch implements Lingering.Sender {
     return scope;
   }
 
-  public EffectSlot effects() {
+  public BranchEffects effects() {
     return effects;
   }
 
   /** Starts the thread. The caller must hold the run's lock. */
   public void start(String name, Runnable body) {
-    moves();
-    host.runs();
+    markProgress();
+    host.onThreadRunning();
     thread = services.runtime().spawn(name, () -> run(body));
   }
 
   // -------------------------------------------------------------------------------- on the branch's thread
 
   private void run(Runnable body) {
-    moves();
+    markProgress();
     tracker.enter(journal.position());
-    try (WorkflowLog.Context _ = WorkflowLog.Context.of(host.info())) {
-      binding().run(body);
+    try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
+      scopedBindings().run(body);
     } catch (Incarnation.ThreadDiscarded discarded) {
       // Either another incarnation takes over, or none is needed.
     } catch (Throwable unexpected) {
-      incarnation.failed(unexpected);
+      incarnation.onEngineFailure(unexpected);
     } finally {
       tracker.leave();
     }
   }
 
   /** Runs {@code body} on the calling thread, which is not the branch's own, with this branch's context bound. */
-  void lend(Runnable body) {
+  void runInContext(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
     lent.enter(journal.position());
-    try (WorkflowLog.Context _ = WorkflowLog.Context.of(host.info())) {
-      binding().run(body);
+    try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
+      scopedBindings().run(body);
     } finally {
       lent.leave();
     }
@@ -216,7 +216,7 @@ public final class Branch implements Lingering.Sender {
    * The scoped values that workflow code sees. They are bound in one call, because each nested call would add frames
    * to the stack of every waiting thread.
    */
-  private ScopedValue.Carrier binding() {
+  private ScopedValue.Carrier scopedBindings() {
     return ScopedValue.where(CURRENT, this).where(Current.CONTEXT, incarnation.context());
   }
 
@@ -228,22 +228,22 @@ public final class Branch implements Lingering.Sender {
   /**
    * Performs an operation during which signals and updates may be handled.
    *
-   * @param meanwhile handles the signals and updates that precede the outcome in the journal; null if there can be
+   * @param signalHandler handles the signals and updates that precede the outcome in the journal; null if there can be
    *     none
    */
-  public Outcome perform(Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> meanwhile) {
+  public Outcome perform(Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> signalHandler) {
     parkIfIgnoringDiscard();
-    scope.checkMayBegin(operation);
-    if (!operation.lasts()) {
-      return outcome(operation, action, meanwhile);
+    scope.checkAllowed(operation);
+    if (!operation.isLongRunning()) {
+      return replayOrExecute(operation, action, signalHandler);
     }
     // A handler may perform other operations while an effect runs.
-    Operation before = asked;
-    asked = operation;
+    Operation before = currentOperation;
+    currentOperation = operation;
     try {
-      return outcome(operation, action, meanwhile);
+      return replayOrExecute(operation, action, signalHandler);
     } finally {
-      asked = before;
+      currentOperation = before;
     }
   }
 
@@ -257,32 +257,32 @@ public final class Branch implements Lingering.Sender {
     }
   }
 
-  private Outcome outcome(
-      Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> meanwhile) {
-    Outcome outcome = journal.take(operation);
-    while (meanwhile != null && outcome instanceof Outcome.Received received) {
-      meanwhile.accept(received);
-      outcome = journal.take(operation);
+  private Outcome replayOrExecute(
+      Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> signalHandler) {
+    Outcome outcome = journal.replayNext(operation);
+    while (signalHandler != null && outcome instanceof Outcome.Received received) {
+      signalHandler.accept(received);
+      outcome = journal.replayNext(operation);
     }
     if (outcome == null) {
       // An effect with a recorded intent may already have run. Record that before the cancellation.
-      String cancel = operation.isCancellable() && !journal.holdsIntent() ? scope.pendingCancel() : null;
-      outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.act(operation, action);
+      String cancel = operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
+      outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.execute(operation, action);
       journal.produce(outcome);
     }
     tracker.advance(journal.position());
-    return scope.passed(outcome);
+    return scope.deliver(outcome);
   }
 
   /** Performs an operation that waits for an event, and returns its outcome. */
-  public Outcome await(Operation operation, Waiting waiting) {
+  public Outcome await(Operation operation, AwaitedEvent waiting) {
     parkIfIgnoringDiscard();
-    scope.checkMayBegin(operation);
-    asked = operation;
+    scope.checkAllowed(operation);
+    currentOperation = operation;
     Outcome arrived = journal.await(operation, waiting);
-    asked = null;
+    currentOperation = null;
     tracker.advance(journal.position());
-    return scope.passed(arrived);
+    return scope.deliver(arrived);
   }
 
   /**
@@ -292,23 +292,23 @@ public final class Branch implements Lingering.Sender {
    * been active waits in place: it may hold the only copy of a side effect's outcome, or have side effects in flight
    * in other branches, and a rebuilt incarnation would run them again.
    */
-  public <T> T withKeys(Supplier<T> work) {
+  public <T> T withCodec(Supplier<T> work) {
     try {
       return work.get();
-    } catch (PayloadException withoutKey) {
+    } catch (PayloadException codecFailure) {
       boolean hasActed;
       try (ShortLock _ = host.hold()) {
         incarnation.checkAlive();
-        hasActed = incarnation.hasActed();
+        hasActed = incarnation.hasBeenActive();
         if (hasActed) {
-          host.blockage().beginKeyWait(withoutKey);
+          host.blockage().beginKeyWait(codecFailure);
         } else {
           // Under the same lock, so that no other branch becomes active in between.
-          incarnation.lacksKey(withoutKey, work);
+          incarnation.blockOnMissingKey(codecFailure, work);
         }
       }
       if (!hasActed) {
-        throw new Incarnation.ThreadDiscarded(String.valueOf(withoutKey.getMessage()));
+        throw new Incarnation.ThreadDiscarded(String.valueOf(codecFailure.getMessage()));
       }
       return retryUntilCodecWorks(work);
     }
@@ -325,7 +325,7 @@ public final class Branch implements Lingering.Sender {
         }
       }
     } finally {
-      moves();
+      markProgress();
       try (ShortLock _ = host.hold()) {
         host.blockage().endKeyWait();
       }
@@ -336,29 +336,29 @@ public final class Branch implements Lingering.Sender {
    * On a branch's thread, blocks the replica after a failed state read and unwinds the thread; elsewhere does nothing.
    * If the exception reached workflow code, it would be recorded as the workflow's failure.
    */
-  public static void readFailed(RuntimeException failure) {
+  public static void abortCurrentOnReadFailure(RuntimeException failure) {
     if (CURRENT.isBound()) {
-      throw CURRENT.get().cannotRead(failure);
+      throw CURRENT.get().abortOnReadFailure(failure);
     }
   }
 
   /** Blocks the replica after a failed state read for this branch, and returns the error to throw. Any thread. */
-  public Incarnation.ThreadDiscarded cannotRead(RuntimeException failure) {
+  public Incarnation.ThreadDiscarded abortOnReadFailure(RuntimeException failure) {
     if (incarnation.isAlive()) {
-      incarnation.failed(failure);
+      incarnation.onEngineFailure(failure);
     }
     return new Incarnation.ThreadDiscarded("the state cannot be read");
   }
 
   /** Waits until {@code ready} is true. For conditions that this node's own work fulfils. */
-  public void until(BooleanSupplier ready) {
-    until(ready, RunHead.NEVER, false);
-    moves();
+  public void parkUntil(BooleanSupplier ready) {
+    parkUntil(ready, RunHead.NEVER, false);
+    markProgress();
   }
 
   /** Waits for {@code ms} milliseconds, without recording a timer. */
   public void pause(long ms) {
-    until(() -> false, services.clock().nowMs() + ms, false);
+    parkUntil(() -> false, services.clock().nowMs() + ms, false);
   }
 
   /**
@@ -369,7 +369,7 @@ public final class Branch implements Lingering.Sender {
    * @param idle whether the thread waits for an external event, such as a signal or a timer. An idle run may be put to
    *     sleep, and its activation may be deferred when this node becomes its owner
    */
-  public void until(BooleanSupplier ready, long untilMs, boolean idle) {
+  public void parkUntil(BooleanSupplier ready, long untilMs, boolean idle) {
     while (true) {
       EngineRuntime.@Nullable Cancellable alarm = null;
       try (ShortLock _ = host.hold()) {
@@ -381,8 +381,8 @@ public final class Branch implements Lingering.Sender {
         if (holds || leftMs <= 0) {
           return;
         }
-        parks(idle, untilMs);
-        host.dismissIfThrough();
+        markParked(idle, untilMs);
+        host.discardIfEndedAndCaughtUp();
         if (untilMs != RunHead.NEVER) {
           // Scheduled under the lock: an alarm that fired before the thread is marked as parked would be lost.
           alarm = services.runtime().schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
@@ -397,39 +397,39 @@ public final class Branch implements Lingering.Sender {
     }
   }
 
-  private void parks(boolean idle, long untilMs) {
+  private void markParked(boolean idle, long untilMs) {
     journal.sendLingering();
     parked = true;
     seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
     if (idle) {
-      waited = true;
-      host.waits();
+      hasWaited = true;
+      host.onThreadIdle();
     }
   }
 
   /** Records that the thread is returning to workflow code. */
-  public void moves() {
-    movedNanos = services.runtime().nanoTime();
+  public void markProgress() {
+    lastProgressNanos = services.runtime().nanoTime();
   }
 
   /** Records that the thread has reached an operation that waits. */
-  public void waits() {
-    waited = true;
+  public void markWaited() {
+    hasWaited = true;
   }
 
   /** Marks the branch as finished and notifies its parent. */
-  public void ended() {
+  public void markFinished() {
     try (ShortLock _ = host.hold()) {
-      over = true;
-      tellParent();
-      host.dismissIfThrough();
+      finished = true;
+      notifyParent();
+      host.discardIfEndedAndCaughtUp();
     }
   }
 
-  private void tellParent() {
+  private void notifyParent() {
     if (parent != null) {
-      host.somethingChanged();
+      host.countChange();
       parent.wakeUp();
     }
   }
@@ -437,32 +437,32 @@ public final class Branch implements Lingering.Sender {
   // -------------------------------------------------------------------------------- any thread
 
   /** The long-running operation in progress, or null. */
-  public @Nullable Operation asked() {
-    return asked;
+  public @Nullable Operation currentOperation() {
+    return currentOperation;
   }
 
   /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
-  public long movedNanos() {
-    return movedNanos;
+  public long lastProgressNanos() {
+    return lastProgressNanos;
   }
 
   /** Whether the thread has ever waited for an external event or called a side effect. */
   public boolean hasWaited() {
-    return waited;
+    return hasWaited;
   }
 
   /** Schedules a deferred wakeup for a shadow that has new entries. Returns false if the caller must wake it now. */
-  boolean lags() {
-    if (!lags && services.laggards().allowed()) {
-      lags = true;
-      services.laggards().add(this);
+  boolean deferWakeup() {
+    if (!wakeupDeferred && services.shadowWakeups().isEnabled()) {
+      wakeupDeferred = true;
+      services.shadowWakeups().add(this);
     }
-    return lags;
+    return wakeupDeferred;
   }
 
   /** Sends an outcome that was held back to be batched with the next one. */
   @Override
-  public void sendLingering() {
+  public void flushLingering() {
     try (ShortLock _ = host.hold()) {
       journal.sendLingering();
     }
@@ -471,7 +471,7 @@ public final class Branch implements Lingering.Sender {
   /** Delivers the deferred wakeup, so that the thread reads the entries that have accumulated. */
   void catchUp() {
     try (ShortLock _ = host.hold()) {
-      lags = false;
+      wakeupDeferred = false;
       wakeUp();
     }
   }
@@ -481,7 +481,7 @@ public final class Branch implements Lingering.Sender {
     try (ShortLock lock = host.hold()) {
       EngineRuntime.EngineThread waiting = takeParked();
       if (waiting != null) {
-        lock.wakeAfter(waiting);
+        lock.wakeAfterUnlock(waiting);
       }
     }
   }
@@ -493,7 +493,7 @@ public final class Branch implements Lingering.Sender {
     boolean waiting = parked;
     parked = false;
     if (waiting) {
-      host.runs();
+      host.onThreadRunning();
     }
     return waiting ? thread : null;
   }
@@ -511,60 +511,60 @@ public final class Branch implements Lingering.Sender {
   }
 
   /** Asks the runtime to report the thread as leaked unless it ends soon. */
-  void expectEnd() {
+  void expectThreadExit() {
     if (thread != null && !abandoned) {
-      thread.discard(!effects.occupiesThread());
+      thread.discard(!effects.occupiesBranchThread());
     }
   }
 
   /** Drops unsent outcomes and makes the thread unwind at its next operation. */
-  void die() {
-    journal.drop();
-    expectEnd();
-    effects.die();
+  void discard() {
+    journal.dropUnsent();
+    expectThreadExit();
+    effects.abort();
     wakeUp();
   }
 
   /** Called when this incarnation's outcomes for positions {@code first} to {@code last} have been applied. */
-  void confirmed(long first, long last) {
-    journal.confirmed(first, last);
-    if (over) {
-      tellParent();
+  void onConfirmed(long first, long last) {
+    journal.onConfirmed(first, last);
+    if (finished) {
+      notifyParent();
     }
   }
 
   /** Whether the thread waits only for a queue permit, and so need not be woken when its outcomes commit. */
-  boolean waitsForPlace() {
-    return effects.awaited() != null && idleUntilMs() != NOT_IDLE;
+  boolean isWaitingForPermit() {
+    return effects.awaitedPermit() != null && idleUntilMs() != NOT_IDLE;
   }
 
   /** Called when this incarnation's intent has been applied. */
-  void intentHeld(long position) {
-    effects.intentHeld();
-    journal.applied(position);
+  void onIntentApplied(long position) {
+    effects.onIntentApplied();
+    journal.onProposalApplied(position);
   }
 
   /** Records that the branch's effect has reported progress. */
-  void reported(long atMs) {
-    reportedMs = atMs;
+  void onProgressReported(long atMs) {
+    progressReportedMs = atMs;
   }
 
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
-  public long reportedMs() {
-    return reportedMs;
+  public long progressReportedMs() {
+    return progressReportedMs;
   }
 
   public boolean isFinished() {
-    return over;
+    return finished;
   }
 
   /** Whether the thread has finished, or is parked with nothing left to read. */
-  boolean isThrough() {
-    return over || parked && !lags;
+  boolean isCaughtUp() {
+    return finished || parked && !wakeupDeferred;
   }
 
   /** Whether the thread is running or has been woken. */
-  public boolean busy() {
+  public boolean isRunning() {
     return !parked;
   }
 
@@ -577,7 +577,7 @@ public final class Branch implements Lingering.Sender {
    * The thread that is executing for this branch: the effect's separate thread, else its own unless parked, else null.
    */
   public EngineRuntime.@Nullable EngineThread workingThread() {
-    EngineRuntime.EngineThread beside = effects.beside();
+    EngineRuntime.EngineThread beside = effects.effectThread();
     return beside == null && !parked ? thread : beside;
   }
 
@@ -586,8 +586,8 @@ public final class Branch implements Lingering.Sender {
    * the engine may have just been woken, so it counts only if it has not parked since the previous call. That catches loops that spend
    * most of their time in engine methods, such as reading a variable.
    */
-  public StackTraceElement @Nullable [] stuckSince(long sinceNanos) {
-    if (parked || thread == null || effects.occupiesThread() || movedNanos - sinceNanos > 0) {
+  public StackTraceElement @Nullable [] checkStuckSince(long sinceNanos) {
+    if (parked || thread == null || effects.occupiesBranchThread() || lastProgressNanos - sinceNanos > 0) {
       seenOverdue = false;
       return null;
     }

@@ -58,10 +58,10 @@ public final class BranchJournal {
   static final int MAX_BATCH_BYTES = 64 << 10;
 
   /** The maximum number of unconfirmed outcomes before the thread has to wait. */
-  static final int MAX_AHEAD = 4 * MAX_BATCH;
+  static final int MAX_UNCONFIRMED = 4 * MAX_BATCH;
 
   /** The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may exceed it. */
-  static final int MAX_AHEAD_BYTES = 4 * MAX_BATCH_BYTES;
+  static final int MAX_UNCONFIRMED_BYTES = 4 * MAX_BATCH_BYTES;
 
   /**
    * The maximum backoff before a refused proposal is resent. An overloaded leader clears its backlog in a few hundred
@@ -100,20 +100,20 @@ public final class BranchJournal {
   private long base;
 
   /** The last position that has an outcome, applied or not. */
-  private long produced;
+  private long lastProduced;
 
   /** The last position that is known to be applied with this incarnation's outcome. */
-  private long confirmed;
+  private long lastConfirmed;
 
   /** The {@link OutcomeOrder} sequence number of the oldest unconfirmed outcome. */
   private long oldestUnconfirmed = OutcomeOrder.NONE;
 
-  private List<ByteString> gathered = List.of();
-  private long gatheredFrom;
-  private int gatheredBytes;
+  private List<ByteString> batch = List.of();
+  private long batchFirstPosition;
+  private int batchBytes;
 
   /** The {@link OutcomeOrder} sequence number of the first outcome in the unsent batch. */
-  private long gatheredSince = OutcomeOrder.NONE;
+  private long batchSequence = OutcomeOrder.NONE;
 
   /** Proposals that have been neither applied nor refused, in the order of sending. */
   private List<Proposal> inFlight = List.of();
@@ -121,12 +121,12 @@ public final class BranchJournal {
   private int inFlightBytes;
 
   /** Whether the batch is being held back only to be sent with the next outcome. */
-  private boolean lingers;
+  private boolean lingering;
 
   /**
    * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal may overtake it.
    */
-  private boolean stalled;
+  private boolean awaitingResend;
 
   /** The number of consecutive refusals. */
   private int refusals;
@@ -134,30 +134,30 @@ public final class BranchJournal {
   // Confined to the branch's thread.
 
   /** Entries from the tail or the store that have not been replayed yet. */
-  private final ArrayDeque<JournalEntry> ahead = new ArrayDeque<>(1);
+  private final ArrayDeque<JournalEntry> readAhead = new ArrayDeque<>(1);
 
   /** The first position without an outcome when the thread last checked. */
-  private long end;
+  private long appliedEnd;
 
   private long position;
-  private long filledMs;
+  private long lastOutcomeMs;
 
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
-  private volatile Branch.@Nullable Waiting awaited;
+  private volatile Branch.@Nullable AwaitedEvent awaited;
 
   /**
    * Creates a journal that is positioned before its first entry.
    *
    * @param head the branch's applied head
-   * @param begunMs when the branch started, on the group's clock
+   * @param startedMs when the branch started, on the group's clock
    */
-  BranchJournal(Branch branch, RunHost host, RunServices services, BranchHead head, long emptyBase, long begunMs) {
+  BranchJournal(Branch branch, RunHost host, RunServices services, BranchHead head, long emptyBase, long startedMs) {
     this.branch = branch;
     this.host = host;
     this.services = services;
     this.head = head;
     this.emptyBase = emptyBase;
-    filledMs = begunMs;
+    lastOutcomeMs = startedMs;
   }
 
   // -------------------------------------------------------------------------------- on the branch's thread
@@ -168,13 +168,13 @@ public final class BranchJournal {
   }
 
   /** The timestamp of the last outcome, on the group's clock; {@link #JUST_NOW} if this thread produced it. */
-  long filledMs() {
-    return filledMs;
+  long lastOutcomeMs() {
+    return lastOutcomeMs;
   }
 
   /** When the next operation started, on the group's clock: the timestamp of the last outcome. */
-  public long sinceMs() {
-    return filledMs == JUST_NOW ? services.clock().nowMs() : filledMs;
+  public long operationStartMs() {
+    return lastOutcomeMs == JUST_NOW ? services.clock().nowMs() : lastOutcomeMs;
   }
 
   /**
@@ -182,8 +182,8 @@ public final class BranchJournal {
    *
    * @return its outcome, or null if the caller must perform the operation and {@link #produce} its outcome
    */
-  public @Nullable Outcome take(Operation operation) {
-    return isRecorded(true) ? pass(operation) : null;
+  public @Nullable Outcome replayNext(Operation operation) {
+    return awaitEntryOrActive(true) ? replayEntry(operation) : null;
   }
 
   /**
@@ -192,11 +192,11 @@ public final class BranchJournal {
    * @return the version; 0 if another outcome is recorded, because the run passed this point before the code changed;
    *     {@link #NO_VERSION} if nothing is recorded, and the caller must produce the marker
    */
-  public int takeVersion(Operation.MarkVersion operation) {
-    if (!isRecorded(true)) {
+  public int replayVersion(Operation.MarkVersion operation) {
+    if (!awaitEntryOrActive(true)) {
       return NO_VERSION;
     }
-    return operation.matches(ahead.getFirst().outcome()) && pass(operation) instanceof Outcome.VersionMarked marked
+    return operation.matches(readAhead.getFirst().outcome()) && replayEntry(operation) instanceof Outcome.VersionMarked marked
         ? marked.version()
         : 0;
   }
@@ -205,58 +205,58 @@ public final class BranchJournal {
    * Replays the next position, or produces its outcome once the awaited event has occurred. The branch does not become
    * active while it waits, so a waiting run need not be rebuilt when its owner changes.
    */
-  Outcome await(Operation operation, Branch.Waiting waiting) {
+  Outcome await(Operation operation, Branch.AwaitedEvent waiting) {
     while (true) {
-      long seen = host.changes();
-      if (isRecorded(false)) {
-        return pass(operation);
+      long seen = host.changeCount();
+      if (awaitEntryOrActive(false)) {
+        return replayEntry(operation);
       }
       Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
       if (arrived == null) {
-        outputCommit();
+        awaitOutputCommit();
         String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
         arrived = cancel == null ? waiting.poll() : new Outcome.Cancelled(cancel);
       }
       if (arrived == null) {
-        sleep(waiting, seen);
-      } else if (beginsToActAtOnce() && isMine(arrived)) {
+        parkForEvent(waiting, seen);
+      } else if (lockAndTryActivate() && tryClaim(arrived)) {
         produce(arrived);
         // A child's result is read from the state, where it is sealed.
-        return opened(arrived);
+        return unseal(arrived);
       }
     }
   }
 
   /** Claims a signal for this branch, since only one branch may receive it. Returns true for any other outcome. */
-  private boolean isMine(Outcome arrived) {
-    return !(arrived instanceof Outcome.Received received) || branch.incarnation().tryClaim(received.entry().sequence());
+  private boolean tryClaim(Outcome arrived) {
+    return !(arrived instanceof Outcome.Received received) || branch.incarnation().tryClaimSignal(received.entry().sequence());
   }
 
-  private void sleep(Branch.Waiting waiting, long seen) {
-    if (!waiting.child().isEmpty()) {
+  private void parkForEvent(Branch.AwaitedEvent waiting, long seen) {
+    if (!waiting.awaitedChildId().isEmpty()) {
       try (ShortLock _ = host.hold()) {
-        branch.incarnation().waitsFor(waiting.child(), branch);
+        branch.incarnation().registerChildWaiter(waiting.awaitedChildId(), branch);
       }
     }
     awaited = waiting;
-    branch.until(() -> hasNews(seen), waiting.untilMs(), true);
+    branch.parkUntil(() -> shouldPollAgain(seen), waiting.deadlineMs(), true);
     awaited = null;
   }
 
   /**
    * Whether the run has changed since {@code seen}, or the branch may no longer produce outcomes. Requires the lock.
    */
-  private boolean hasNews(long seen) {
-    return host.changes() != seen || !mayAct();
+  private boolean shouldPollAgain(long seen) {
+    return host.changeCount() != seen || !canProduce();
   }
 
   /** Whether the code is executing for the first time, rather than replaying the journal. */
   public boolean isLive() {
-    if (!ahead.isEmpty()) {
+    if (!readAhead.isEmpty()) {
       return false;
     }
     try (ShortLock _ = host.hold()) {
-      return mayAct();
+      return canProduce();
     }
   }
 
@@ -264,92 +264,92 @@ public final class BranchJournal {
    * Waits until the next position is recorded or this node is active. Implements the rule <b>Active</b>: both facts
    * are read from the same applied state.
    *
-   * @param acts whether the branch becomes active if it can; false if the caller only polls for an event
+   * @param activate whether the branch becomes active if it can; false if the caller only polls for an event
    * @return whether the position is recorded; if so, its entry has been loaded
    */
-  private boolean isRecorded(boolean acts) {
+  private boolean awaitEntryOrActive(boolean activate) {
     branch.incarnation().checkAlive();
-    if (hasActed()) {
+    if (hasBeenActive()) {
       return false;
     }
-    if (ahead.isEmpty()) {
-      branch.until(() -> advance() || (acts ? beginsToAct() : mayAct()), RunHead.NEVER, !acts);
-      if (!read()) {
+    if (readAhead.isEmpty()) {
+      branch.parkUntil(() -> takeTail() || (activate ? tryActivate() : canProduce()), RunHead.NEVER, !activate);
+      if (!readFromStore()) {
         // The run finished so long ago that its journal was deleted before this thread replayed it.
-        host.removed();
+        host.closeAndDiscard();
         throw new Incarnation.ThreadDiscarded("the run was removed");
       }
     }
-    return !ahead.isEmpty();
+    return !readAhead.isEmpty();
   }
 
   /**
-   * Reads from the store the entries that {@link #advance} did not find in the tail. Returns false if they are gone.
+   * Reads from the store the entries that {@link #takeTail} did not find in the tail. Returns false if they are gone.
    */
-  private boolean read() {
-    return !ahead.isEmpty()
-        || end <= position + 1
-        || ahead.addAll(services.reader().journal(host.info(), branch.path(), position + 1, end, READ_AHEAD));
+  private boolean readFromStore() {
+    return !readAhead.isEmpty()
+        || appliedEnd <= position + 1
+        || readAhead.addAll(services.reader().journal(host.info(), branch.path(), position + 1, appliedEnd, READ_AHEAD));
   }
 
-  private Outcome opened(Outcome outcome) {
-    return branch.withKeys(() -> SealedOutcomes.open(services.config().envelopes(), outcome));
+  private Outcome unseal(Outcome outcome) {
+    return branch.withCodec(() -> SealedOutcomes.open(services.config().envelopes(), outcome));
   }
 
-  private Outcome pass(Operation operation) {
-    JournalEntry stored = ahead.getFirst();
-    JournalEntry entry = new JournalEntry(stored.position(), stored.author(), stored.timeMs(), opened(stored.outcome()), stored.bytes());
+  private Outcome replayEntry(Operation operation) {
+    JournalEntry stored = readAhead.getFirst();
+    JournalEntry entry = new JournalEntry(stored.position(), stored.author(), stored.timeMs(), unseal(stored.outcome()), stored.sizeBytes());
     boolean matches = operation.matches(entry.outcome());
-    RunProblem what = matches
-        ? operation.otherArguments(entry, services::secret)
-        : operation.divergence(entry, id -> branch.scope().version(id) != null, services::secret);
-    if (what != null) {
+    RunProblem problem = matches
+        ? operation.argumentDivergence(entry, services::sealOrRedact)
+        : operation.divergence(entry, id -> branch.scope().version(id) != null, services::sealOrRedact);
+    if (problem != null) {
       // Earlier releases, which have no owners, do not block a replica for differing arguments.
-      boolean stops = !matches || services.ownership().owners().inForce();
+      boolean stops = !matches || services.ownership().owners().isInEffect();
       try (ShortLock _ = host.hold()) {
         branch.incarnation().checkAlive();
         if (stops) {
-          host.block(what);
+          host.block(problem);
         } else {
-          host.blockage().differs(what);
+          host.blockage().reportNonBlockingDivergence(problem);
         }
       }
       if (stops) {
-        throw new Incarnation.ThreadDiscarded(what.message());
+        throw new Incarnation.ThreadDiscarded(problem.message());
       }
     }
     // Entries that a restart carried over are older than the run.
-    filledMs = Math.max(filledMs, ahead.removeFirst().timeMs());
+    lastOutcomeMs = Math.max(lastOutcomeMs, readAhead.removeFirst().timeMs());
     position++;
-    branch.moves();
-    branch.incarnation().passedOne();
+    branch.markProgress();
+    branch.incarnation().countPosition();
     return entry.outcome();
   }
 
   /** Appends the outcome of the next position. Waits for it to commit only if too many outcomes are unconfirmed. */
   public void produce(Outcome outcome) {
-    byte[] encoded = branch.withKeys(() -> services.sealed(outcome)).encode();
+    byte[] encoded = branch.withCodec(() -> services.seal(outcome)).encode();
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result is unknown.
-      boolean held = head.intent() != null && head.next() == position + 1;
+      boolean hasIntent = head.intent() != null && head.next() == position + 1;
       // Keep this order, so that a stack overflow anywhere below leaves the thread's state consistent.
-      add(encoded);
-      filledMs = JUST_NOW;
+      addToBatch(encoded);
+      lastOutcomeMs = JUST_NOW;
       position++;
-      branch.incarnation().passedOne();
-      if (outcome instanceof Outcome.EffectDone && !held) {
+      branch.incarnation().countPosition();
+      if (outcome instanceof Outcome.EffectDone && !hasIntent) {
         linger();
       } else {
         flushIfDue();
       }
-      full = full();
+      full = isWindowFull();
     }
     if (full) {
-      branch.until(this::makesRoom);
+      branch.parkUntil(this::flushUnlessWindowOpen);
     }
-    branch.moves();
+    branch.markProgress();
   }
 
   /**
@@ -357,40 +357,40 @@ public final class BranchJournal {
    * the rule <b>Output commit</b>. It is not enough that the positions are filled: another author could have filled
    * them.
    */
-  public void outputCommit() {
+  public void awaitOutputCommit() {
     OutcomeOrder order;
-    long moment;
+    long sequence;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       order = branch.incarnation().order();
       if (order.allConfirmed()) {
         return;
       }
-      moment = order.next();
+      sequence = order.nextSequence();
       flush();
     }
-    branch.until(() -> order.committedBefore(moment, branch));
+    branch.parkUntil(() -> order.checkConfirmedOrRegister(sequence, branch));
   }
 
   // -------------------------------------------------------------------------------- any thread
 
   /** The first position without an applied outcome. */
-  public long next() {
+  public long nextPosition() {
     try (ShortLock _ = host.hold()) {
       return head.next();
     }
   }
 
   /** Whether an intent is recorded for the thread's next position. */
-  public boolean holdsIntent() {
+  public boolean hasIntent() {
     try (ShortLock _ = host.hold()) {
       return head.intent() != null && head.next() == position + 1;
     }
   }
 
   /** The type that the signal's payload will be decoded as, or null if the thread is not waiting for that signal. */
-  public @Nullable Type awaitedAs(String signal) {
-    Branch.Waiting present = awaited;
+  public @Nullable Type awaitedSignalType(String signal) {
+    Branch.AwaitedEvent present = awaited;
     return present == null ? null : present.signalType(signal);
   }
 
@@ -404,14 +404,14 @@ public final class BranchJournal {
    * Advances the head, but never moves it back: a head that was read from the store may be ahead of the apply thread's
    * notifications.
    */
-  void head(BranchHead changed) {
+  void advanceHead(BranchHead changed) {
     if (changed.next() >= head.next()) {
       head = changed;
     }
   }
 
   /** Resets the head after the state was replaced by a snapshot. */
-  void replaced(BranchHead other) {
+  void resetHead(BranchHead other) {
     head = other;
     clearTail();
   }
@@ -420,7 +420,7 @@ public final class BranchJournal {
   void publish(List<JournalEntry> entries) {
     long bytes = tailBytes;
     for (JournalEntry entry : entries) {
-      bytes += entry.bytes();
+      bytes += entry.sizeBytes();
     }
     if (tail.size() + entries.size() > MAX_TAIL || bytes > MAX_TAIL_BYTES) {
       clearTail();
@@ -439,59 +439,59 @@ public final class BranchJournal {
   }
 
   /**
-   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link #read} loads those
+   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link #readFromStore} loads those
    * that were not buffered.
    */
-  private boolean advance() {
-    end = head.next();
-    if (atEnd()) {
+  private boolean takeTail() {
+    appliedEnd = head.next();
+    if (isAtEnd()) {
       return false;
     }
     if (!tail.isEmpty() && tail.getFirst().position() <= position + 1) {
       tail.removeIf(entry -> entry.position() <= position);
-      ahead.addAll(tail);
+      readAhead.addAll(tail);
     }
     clearTail();
     return true;
   }
 
   /** Whether the thread has reached the end of the applied journal. */
-  private boolean atEnd() {
+  private boolean isAtEnd() {
     return head.next() <= position + 1;
   }
 
-  /** Like {@link #atEnd}, for callers on other threads. */
-  boolean hasPassedAll() {
+  /** Like {@link #isAtEnd}, for callers on other threads. */
+  boolean hasReplayedAll() {
     // The position is confined to the branch's thread. Reading the atomic counter first makes it visible.
-    return branch.incarnation().passed() >= 0 && atEnd();
+    return branch.incarnation().positionCount() >= 0 && isAtEnd();
   }
 
   /** Whether the branch is active, or can become so: it is at the end of its journal and this node is active. */
-  private boolean mayAct() {
-    return hasActed() || host.isActive() && atEnd();
+  private boolean canProduce() {
+    return hasBeenActive() || host.isActive() && isAtEnd();
   }
 
-  private boolean beginsToAct() {
-    boolean may = mayAct();
-    if (may && !hasActed()) {
-      author = branch.incarnation().startActing();
+  private boolean tryActivate() {
+    boolean may = canProduce();
+    if (may && !hasBeenActive()) {
+      author = branch.incarnation().activate();
       inFlight = new ArrayList<>(1);
       base = position == 0 ? emptyBase : position;
-      produced = position;
-      confirmed = position;
+      lastProduced = position;
+      lastConfirmed = position;
     }
     return may;
   }
 
-  private boolean beginsToActAtOnce() {
+  private boolean lockAndTryActivate() {
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
-      return beginsToAct();
+      return tryActivate();
     }
   }
 
   /** Whether the branch has become active, and so no longer reads the journal. */
-  boolean hasActed() {
+  boolean hasBeenActive() {
     return author != null;
   }
 
@@ -513,36 +513,36 @@ public final class BranchJournal {
    * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome has committed, no
    * other incarnation can have reached {@code position} earlier.
    */
-  public boolean continuesOwn(long position) {
+  public boolean followsOwnOutcome(long position) {
     return base < position - 1;
   }
 
   /** Adds the outcome of the next position to the batch without sending it. */
-  void add(byte[] outcome) {
-    if (gathered.isEmpty()) {
-      gathered = new ArrayList<>(1);
-      gatheredFrom = produced + 1;
-      gatheredSince = order().next();
+  void addToBatch(byte[] outcome) {
+    if (batch.isEmpty()) {
+      batch = new ArrayList<>(1);
+      batchFirstPosition = lastProduced + 1;
+      batchSequence = order().nextSequence();
     }
-    gathered.add(UnsafeByteOperations.unsafeWrap(outcome));
-    gatheredBytes += outcome.length;
-    produced++;
+    batch.add(UnsafeByteOperations.unsafeWrap(outcome));
+    batchBytes += outcome.length;
+    lastProduced++;
   }
 
   /** Sends the batch if it is full or no proposal is in flight. */
   private void flushIfDue() {
-    if (inFlight.isEmpty() || gathered.size() >= MAX_BATCH || gatheredBytes >= MAX_BATCH_BYTES) {
+    if (inFlight.isEmpty() || batch.size() >= MAX_BATCH || batchBytes >= MAX_BATCH_BYTES) {
       flush();
     }
-    reindex();
+    updateOutcomeOrder();
   }
 
   /** Holds a single outcome back until the next one is produced, the thread waits, or the linger time expires. */
   private void linger() {
-    if (inFlight.isEmpty() && gathered.size() == 1) {
-      lingers = true;
-      services.lingering().add(branch);
-      reindex();
+    if (inFlight.isEmpty() && batch.size() == 1) {
+      lingering = true;
+      services.lingerBuffer().add(branch);
+      updateOutcomeOrder();
     } else {
       flushIfDue();
     }
@@ -550,15 +550,15 @@ public final class BranchJournal {
 
   /** Sends the batch if it is lingering. */
   void sendLingering() {
-    if (lingers) {
+    if (lingering) {
       flush();
     }
   }
 
   /** Sends the batch, unless a refused proposal has not been applied yet. */
   void flush() {
-    lingers = false;
-    if (gathered.isEmpty() || held()) {
+    lingering = false;
+    if (batch.isEmpty() || isBackingOff()) {
       return;
     }
     byte[] command =
@@ -570,12 +570,12 @@ public final class BranchJournal {
                 branch.path(),
                 author(),
                 base,
-                gatheredFrom,
-                gathered));
-    Proposal proposal = new Proposal(command, gatheredFrom, gatheredBytes, gatheredSince);
-    gathered = List.of();
-    gatheredBytes = 0;
-    gatheredSince = OutcomeOrder.NONE;
+                batchFirstPosition,
+                batch));
+    Proposal proposal = new Proposal(command, batchFirstPosition, batchBytes, batchSequence);
+    batch = List.of();
+    batchBytes = 0;
+    batchSequence = OutcomeOrder.NONE;
     propose(proposal);
   }
 
@@ -584,9 +584,9 @@ public final class BranchJournal {
    *
    * @return false if it cannot be sent now; the thread is woken when it can
    */
-  boolean intent(long position) {
+  boolean tryProposeIntent(long position) {
     flush();
-    if (held()) {
+    if (isBackingOff()) {
       return false;
     }
     propose(
@@ -600,25 +600,25 @@ public final class BranchJournal {
     return true;
   }
 
-  private boolean held() {
-    return stalled || refusals > 0 && !inFlight.isEmpty();
+  private boolean isBackingOff() {
+    return awaitingResend || refusals > 0 && !inFlight.isEmpty();
   }
 
   private void propose(Proposal proposal) {
-    services.places().sendLingering();
+    services.permits().flushLingering();
     inFlight.addLast(proposal);
     inFlightBytes += proposal.bytes;
     services.proposer().proposeAsOwner(proposal.command, proposal);
   }
 
   /** Whether the unconfirmed outcomes have reached their limit, so that the thread has to wait. */
-  private boolean full() {
-    return produced - confirmed >= MAX_AHEAD || inFlightBytes + gatheredBytes >= MAX_AHEAD_BYTES;
+  private boolean isWindowFull() {
+    return lastProduced - lastConfirmed >= MAX_UNCONFIRMED || inFlightBytes + batchBytes >= MAX_UNCONFIRMED_BYTES;
   }
 
   /** Returns whether another outcome may be produced. If not, sends the batch so that capacity is freed. */
-  private boolean makesRoom() {
-    if (!full()) {
+  private boolean flushUnlessWindowOpen() {
+    if (!isWindowFull()) {
       return true;
     }
     flush();
@@ -628,71 +628,71 @@ public final class BranchJournal {
   // ---------------------------------------------------------------- under the run's lock: proposals in flight
 
   /** Called when this incarnation's outcomes for these positions have been applied. Sends the next batch. */
-  void confirmed(long first, long last) {
-    confirmed = last;
-    applied(first);
+  void onConfirmed(long first, long last) {
+    lastConfirmed = last;
+    onProposalApplied(first);
     flush();
-    reindex();
+    updateOutcomeOrder();
   }
 
-  private void reindex() {
-    long oldest = oldest();
+  private void updateOutcomeOrder() {
+    long oldest = findOldestUnconfirmed();
     if (oldest != oldestUnconfirmed) {
-      order().changed(branch, oldestUnconfirmed, oldest);
+      order().updateOldest(branch, oldestUnconfirmed, oldest);
       oldestUnconfirmed = oldest;
     }
   }
 
   /** Whether everything up to {@code position} is confirmed. */
   boolean isConfirmed(long position) {
-    return position <= confirmed;
+    return position <= lastConfirmed;
   }
 
   /** Whether every produced outcome is confirmed. */
   public boolean allConfirmed() {
-    return produced == confirmed;
+    return lastProduced == lastConfirmed;
   }
 
   /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
-  void applied(long position) {
+  void onProposalApplied(long position) {
     for (Proposal proposal : inFlight) {
       if (proposal.position == position) {
-        forget(proposal);
+        removeInFlight(proposal);
         break;
       }
     }
     refusals = 0;
   }
 
-  private void forget(Proposal proposal) {
+  private void removeInFlight(Proposal proposal) {
     if (inFlight.remove(proposal)) {
       inFlightBytes -= proposal.bytes;
     }
   }
 
   /** The sequence number of the oldest unconfirmed outcome, or {@link OutcomeOrder#NONE}. */
-  private long oldest() {
+  private long findOldestUnconfirmed() {
     for (Proposal proposal : inFlight) {
-      if (proposal.since != OutcomeOrder.NONE) {
-        return proposal.since;
+      if (proposal.sequence != OutcomeOrder.NONE) {
+        return proposal.sequence;
       }
     }
-    return gatheredSince;
+    return batchSequence;
   }
 
   /** Whether every proposal has been applied or refused. */
-  boolean resolved() {
+  boolean isResolved() {
     return inFlight.isEmpty();
   }
 
   /** Drops the unsent batch, and any proposal that is waiting to be resent. */
-  void drop() {
-    lingers = false;
-    gathered = List.of();
-    gatheredBytes = 0;
-    gatheredSince = OutcomeOrder.NONE;
-    if (stalled) {
-      stalled = false;
+  void dropUnsent() {
+    lingering = false;
+    batch = List.of();
+    batchBytes = 0;
+    batchSequence = OutcomeOrder.NONE;
+    if (awaitingResend) {
+      awaitingResend = false;
       inFlight.clear();
       inFlightBytes = 0;
     }
@@ -703,17 +703,17 @@ public final class BranchJournal {
    *
    * @return false if another proposal could overtake it, or the refusal is not transient
    */
-  private boolean keep(Proposal proposal, ProposalResult.Reason reason) {
+  private boolean tryScheduleResend(Proposal proposal, ProposalResult.Reason reason) {
     long backoffMs = Math.min(MAX_BACKOFF_MS, services.backoffMs(refusals));
     if (reason == ProposalResult.Reason.OVERLOADED) {
-      services.proposer().overloaded(backoffMs);
+      services.proposer().markOverloaded(backoffMs);
     }
-    boolean passing =
+    boolean isTransient =
         reason == ProposalResult.Reason.OVERLOADED || reason == ProposalResult.Reason.TRANSFERRING;
-    if (!passing || inFlight.size() != 1 || inFlight.getFirst() != proposal) {
+    if (!isTransient || inFlight.size() != 1 || inFlight.getFirst() != proposal) {
       return false;
     }
-    stalled = true;
+    awaitingResend = true;
     refusals++;
     services.runtime().schedule(backoffMs, () -> branch.incarnation().resend(branch, proposal));
     return true;
@@ -721,8 +721,8 @@ public final class BranchJournal {
 
   /** Resends a refused proposal after its backoff. */
   void resend(Proposal proposal) {
-    if (stalled && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
-      stalled = false;
+    if (awaitingResend && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
+      awaitingResend = false;
       services.proposer().proposeAsOwner(proposal.command.clone(), proposal);
     }
   }
@@ -733,26 +733,26 @@ public final class BranchJournal {
    * @param alive whether the incarnation is still alive
    * @return whether the proposal will be resent, so that the incarnation can continue
    */
-  boolean refused(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
-    if (alive && keep(proposal, reason)) {
+  boolean handleRefusal(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
+    if (alive && tryScheduleResend(proposal, reason)) {
       return true;
     }
-    forget(proposal);
+    removeInFlight(proposal);
     return false;
   }
 
   /** A checkpoint or intent command in flight. */
-  final class Proposal implements CommandRelay.Lasting {
+  final class Proposal implements CommandRelay.RetryableListener {
     private final byte[] command;
     private final long position;
     private final int bytes;
-    private final long since;
+    private final long sequence;
 
-    Proposal(byte[] command, long position, int bytes, long since) {
+    Proposal(byte[] command, long position, int bytes, long sequence) {
       this.command = command;
       this.position = position;
       this.bytes = bytes;
-      this.since = since;
+      this.sequence = sequence;
     }
 
     @Override
@@ -767,7 +767,7 @@ public final class BranchJournal {
 
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
-      branch.incarnation().refused(branch, this, reason);
+      branch.incarnation().onProposalRefused(branch, this, reason);
     }
   }
 }

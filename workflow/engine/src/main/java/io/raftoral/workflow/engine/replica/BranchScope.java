@@ -49,40 +49,40 @@ public final class BranchScope {
   private Map<String, Integer> versions = Map.of();
 
   /** The signals and updates that an ancestor handles. It continues to do so while it waits for this branch. */
-  private final Set<String> handledAbove;
+  private final Set<String> handledByAncestors;
 
   /** The latest time that this branch has observed, so that its clock never goes backwards. */
   public long latestMs;
 
   /** The operation being executed, inside which no other may start; or null. */
-  private @Nullable Operation busyWith;
+  private @Nullable Operation executingOperation;
 
   /** Whether the thread is in an interceptor, rather than in the code that it wraps. */
-  public boolean intercepted;
+  public boolean inInterceptor;
 
   /** The signal or update that is being handled, or null. */
-  public @Nullable String handling;
+  public @Nullable String runningHandler;
 
   /** The error message, set once the journal is full. */
   private @Nullable String limitReached;
 
   /** The error message, set once the extra journal capacity for saga compensation is exhausted too. */
-  private @Nullable String undoLimitReached;
+  private @Nullable String compensationLimitReached;
 
   /** Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt later operations. */
-  private boolean outerDelivered;
+  private boolean outerCancelDelivered;
 
   /** Whether this branch's own cancellation has been delivered. */
-  private boolean ownDelivered;
+  private boolean ownCancelDelivered;
 
   /** The number of nested sagas that are compensating. No cancellation is delivered until it is zero. */
-  private int undoing;
+  private int compensationDepth;
 
   /** Whether this branch was forked by a compensation in an ancestor. */
-  private final boolean undoesAbove;
+  private final boolean forkedByCompensation;
 
   /** Why this branch was cancelled, or null. Written by the parent's thread. */
-  private volatile @Nullable String ownReason;
+  private volatile @Nullable String ownCancelReason;
 
   /**
    * The handler for the signals or updates of one name.
@@ -105,34 +105,34 @@ public final class BranchScope {
     this.parent = parent;
     this.latestMs = latestMs;
     if (parent == null) {
-      handledAbove = Set.of();
+      handledByAncestors = Set.of();
     } else {
-      handledAbove = new TreeSet<>(parent.handledAbove);
-      handledAbove.addAll(parent.handled());
+      handledByAncestors = new TreeSet<>(parent.handledByAncestors);
+      handledByAncestors.addAll(parent.handledNames());
     }
-    undoesAbove = parent != null && parent.isUndoing();
-    outerDelivered = parent != null && (parent.outerDelivered || parent.ownDelivered || parent.undoing > 0);
+    forkedByCompensation = parent != null && parent.isCompensating();
+    outerCancelDelivered = parent != null && (parent.outerCancelDelivered || parent.ownCancelDelivered || parent.compensationDepth > 0);
   }
 
   // -------------------------------------------------------------------------------- allowed operations
 
   /** Throws if {@code operation} is not allowed now. */
-  void checkMayBegin(Operation operation) {
-    checkIdle();
-    String full = hasRoomToUndo() ? undoLimitReached : limitReached;
+  void checkAllowed(Operation operation) {
+    checkNotNested();
+    String full = hasCompensationCapacity() ? compensationLimitReached : limitReached;
     if (full != null) {
       throw new LimitExceededException(full);
     }
-    if (handling != null && operation.isCancellable()) {
+    if (runningHandler != null && operation.isCancellable()) {
       throw new IllegalStateException(
-          "\"" + operation.shown() + "\" in the handler of \"" + handling + "\" of " + host.info().workflowId()
+          "\"" + operation.describe() + "\" in the handler of \"" + runningHandler + "\" of " + host.info().workflowId()
               + ": a handler may change variables but must not wait; move this call to the workflow's main code");
     }
   }
 
   /** Throws if called inside an effect, a computation or an interceptor. */
-  public void checkIdle() {
-    String inside = inside();
+  public void checkNotNested() {
+    String inside = describeEnclosingCall();
     if (inside != null) {
       throw new IllegalStateException(
           "a durable operation was called inside \"" + inside + "\" of " + host.info().workflowId()
@@ -140,70 +140,70 @@ public final class BranchScope {
     }
   }
 
-  private @Nullable String inside() {
+  private @Nullable String describeEnclosingCall() {
     if (Current.EFFECT.isBound()) {
       // The effect may be on a separate thread, while the branch executes something else.
       EffectContext effect = Current.EFFECT.get();
-      return Operation.Effect.shown(effect.effect(), effect.attempt());
+      return Operation.Effect.describe(effect.effect(), effect.attempt());
     }
-    return busyWith != null ? busyWith.shown() : intercepted ? "an interceptor" : null;
+    return executingOperation != null ? executingOperation.describe() : inInterceptor ? "an interceptor" : null;
   }
 
   /** Executes an operation on this node and returns its outcome. No other operation may start meanwhile. */
-  Outcome act(Operation operation, Supplier<Outcome> action) {
-    if (journalIsFull()) {
+  Outcome execute(Operation operation, Supplier<Outcome> action) {
+    if (isJournalFull()) {
       return new Outcome.LimitReached(
           "the journal of " + host.info().workflowId() + " has reached its limit of " + maxJournal()
               + " positions; split the work into several runs");
     }
-    busyWith = operation;
+    executingOperation = operation;
     try {
       return action.get();
     } finally {
-      busyWith = null;
+      executingOperation = null;
     }
   }
 
   /** Runs a handler while an effect is in flight. The handler may perform operations. */
-  public void handleMeanwhile(Runnable handler) {
-    Operation before = busyWith;
-    busyWith = null;
+  public void runHandlerDuringEffect(Runnable handler) {
+    Operation before = executingOperation;
+    executingOperation = null;
     try {
       handler.run();
     } finally {
-      busyWith = before;
+      executingOperation = before;
     }
   }
 
   /** Whether the journal has no capacity for another operation. */
-  public boolean journalIsFull() {
+  public boolean isJournalFull() {
     // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use one more.
-    return branch.incarnation().passed() + 2 >= maxJournal();
+    return branch.incarnation().positionCount() + 2 >= maxJournal();
   }
 
   /** The journal limit, which is doubled for saga compensation. */
   private long maxJournal() {
-    return hasRoomToUndo() ? 2L * limits.maxJournal() : limits.maxJournal();
+    return hasCompensationCapacity() ? 2L * limits.maxJournal() : limits.maxJournal();
   }
 
   /** Whether the branch is compensating and gets extra journal capacity. Runs of the first format get none. */
-  private boolean hasRoomToUndo() {
-    return isUndoing() && host.info().format() != Format.FIRST;
+  private boolean hasCompensationCapacity() {
+    return isCompensating() && host.info().format() != Format.FIRST;
   }
 
   /** Delivers an outcome to the workflow code: returns it, or throws if it is a cancellation or a reached limit. */
-  Outcome passed(Outcome outcome) {
+  Outcome deliver(Outcome outcome) {
     switch (outcome) {
       case Outcome.LimitReached reached -> {
-        if (hasRoomToUndo()) {
-          undoLimitReached = reached.message();
+        if (hasCompensationCapacity()) {
+          compensationLimitReached = reached.message();
         } else {
           limitReached = reached.message();
         }
         throw new LimitExceededException(reached.message());
       }
       case Outcome.Cancelled cancelled -> {
-        cancelDelivered();
+        markCancelDelivered();
         throw new WorkflowCancelledException(cancelled.reason());
       }
       case Outcome.TimerFired fired -> latestMs = Math.max(latestMs, fired.atMs());
@@ -216,46 +216,46 @@ public final class BranchScope {
 
   /** The reason of a cancellation that has not been delivered and can be now, or null. */
   public @Nullable String pendingCancel() {
-    if (undoing > 0) {
+    if (compensationDepth > 0) {
       return null;
     }
-    String outer = outerDelivered ? null : parent == null ? host.cancelReason() : parent.requested();
-    return outer != null ? outer : ownDelivered ? null : ownReason;
+    String outer = outerCancelDelivered ? null : parent == null ? host.cancelReason() : parent.requestedCancelReason();
+    return outer != null ? outer : ownCancelDelivered ? null : ownCancelReason;
   }
 
-  private @Nullable String requested() {
-    String own = ownReason;
-    return own != null ? own : parent == null ? host.cancelReason() : parent.requested();
+  private @Nullable String requestedCancelReason() {
+    String own = ownCancelReason;
+    return own != null ? own : parent == null ? host.cancelReason() : parent.requestedCancelReason();
   }
 
   /** Records that the cancellation has been delivered to the workflow code. */
-  public void cancelDelivered() {
-    outerDelivered = true;
-    ownDelivered = true;
+  public void markCancelDelivered() {
+    outerCancelDelivered = true;
+    ownCancelDelivered = true;
   }
 
   /**
    * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry of its own: replay
    * registers the compensations again, and they perform operations like any other code.
    */
-  public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
+  public <T extends @Nullable Object, E extends Exception> T runSaga(Saga.Steps<T, E> steps) throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
-    branch.incarnation().opensSaga(branch);
+    branch.incarnation().openSaga(branch);
     try {
       return steps.run(compensations::push);
     } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
       // Cancellation is deferred until compensation has finished.
-      undoing++;
+      compensationDepth++;
       try {
         compensate(compensations, failed);
       } finally {
-        undoing--;
+        compensationDepth--;
       }
       throw failed;
     } finally {
-      branch.incarnation().closesSaga();
+      branch.incarnation().closeSaga();
     }
   }
 
@@ -273,28 +273,28 @@ public final class BranchScope {
         }
         if (branch.journal().isLive()) {
           // Code that catches the original failure may never inspect its suppressed exceptions.
-          branch.services().failed("a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
+          branch.services().logFailure("a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
         }
       }
     }
   }
 
-  private boolean isUndoing() {
-    return undoing > 0 || undoesAbove;
+  private boolean isCompensating() {
+    return compensationDepth > 0 || forkedByCompensation;
   }
 
   public boolean wasCancelled() {
-    return outerDelivered || ownDelivered;
+    return outerCancelDelivered || ownCancelDelivered;
   }
 
   /** Requests the cancellation of this branch, because another branch has decided the join. Any thread. */
   public void cancel(String reason) {
-    ownReason = reason;
+    ownCancelReason = reason;
   }
 
   // ---------------------------------------------------------------- handlers, versions and variables
 
-  public void handler(String name, Handler handler) {
+  public void registerHandler(String name, Handler handler) {
     Map<String, Handler> more = new TreeMap<>(handlers);
     more.put(name, handler);
     handlers = more;
@@ -306,20 +306,20 @@ public final class BranchScope {
   }
 
   /** The sorted names of the signals and updates that this branch handles. The returned set never changes. */
-  public Set<String> handled() {
+  public Set<String> handledNames() {
     return handlers.keySet();
   }
 
   /** Whether this branch or an ancestor has a handler for the signal or update. */
   public boolean isHandled(String name) {
-    return handlers.containsKey(name) || handledAbove.contains(name);
+    return handlers.containsKey(name) || handledByAncestors.contains(name);
   }
 
   /**
    * The values that a branch or effect started now inherits from this branch and its ancestors. Called on the branch's
    * thread.
    */
-  public InheritedVariables inherited() {
+  public InheritedVariables captureInheritedVariables() {
     InheritedVariables above = InheritedVariables.current();
     if (handlers.isEmpty()) {
       return above;
@@ -329,7 +329,7 @@ public final class BranchScope {
     return above.with(own);
   }
 
-  public void version(String change, int version) {
+  public void putVersion(String change, int version) {
     if (versions.isEmpty()) {
       versions = new HashMap<>();
     }
@@ -342,7 +342,7 @@ public final class BranchScope {
   }
 
   /** Registers a variable that this branch has declared. */
-  public void variable(String name, Variable<?> variable) {
+  public void registerVariable(String name, Variable<?> variable) {
     if (variables.isEmpty()) {
       variables = new ConcurrentHashMap<>();
     }

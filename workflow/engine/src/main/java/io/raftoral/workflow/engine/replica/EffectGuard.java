@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.engine.cluster.Mandate;
-import io.raftoral.workflow.engine.owners.Permit;
+import io.raftoral.workflow.engine.cluster.ExecutionLease;
+import io.raftoral.workflow.engine.owners.OwnerLease;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets side effects run only while this process holds its {@link Mandate}: the owner lease or, if the cluster has no
+ * Lets side effects run only while this process holds its {@link ExecutionLease}: the owner lease or, if the cluster has no
  * owners, the leader lease. Also enforces the rule <b>Transfer</b>, and counts running and abandoned effects.
  *
  * <p>The lease limits in time what the journal's rules cannot prevent: two nodes running a workflow's effects
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * ends. One timer serves all effects.
  *
  * <p><b>Look again.</b> A process that was paused finds its lease expired, although usually no other node has taken
- * over. The guard therefore tries to renew the lease ({@link Mandate#ask}) before it interrupts effects. A node that
+ * over. The guard therefore tries to renew the lease ({@link ExecutionLease#renewNow}) before it interrupts effects. A node that
  * was not paused does so early enough to interrupt them before the lease ends. After a pause, its effects may overlap
  * with another node's until the renewal fails.
  *
@@ -38,30 +38,30 @@ public final class EffectGuard {
   static final long RECHECK_MS = 5;
 
   /** How long slots that are ready for handoff are collected into one batch. */
-  private static final long PARTED_MS = 2;
+  private static final long HANDOFF_BATCH_MS = 2;
 
   /** The longest interval between lease checks while effects run. A lease can be revoked before it expires. */
   static final long MAX_RECHECK_MS = 50;
 
   /** How long before its expiry the guard tries to renew the lease. */
-  private static final long ASK_NANOS = 30_000_000;
+  private static final long RENEW_BEFORE_EXPIRY_NANOS = 30_000_000;
 
   /**
    * After a pause, how many checks, {@link #RECHECK_MS} apart, wait for the renewal response. This is a count and not
    * a duration because the process may be paused again. A busy machine responds slowly, and a newly elected leader
    * usually makes itself known first.
    */
-  static final int MAX_LOOKS = 20;
+  static final int MAX_RENEWAL_CHECKS = 20;
 
   /** The maximum number of abandoned bodies. Beyond it, workflows keep waiting for bodies that ignore interrupts. */
-  static final int MAX_LEFT = 100;
+  static final int MAX_ABANDONED = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long NO_TERM = 0;
 
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
-  private final Mandate mandate;
+  private final ExecutionLease lease;
   private final long marginNanos;
 
   /** The start time of each branch's running effect, oldest first. */
@@ -69,25 +69,25 @@ public final class EffectGuard {
 
   /** Branches waiting to start an effect, in arrival order. */
   private final Set<Branch> waiting = new LinkedHashSet<>();
-  private long handedOverTerm = NO_TERM;
+  private long transferredTerm = NO_TERM;
 
   /** Branches waiting to start an effect in a term whose leadership was transferred. */
-  private final Set<Branch> barred = new LinkedHashSet<>();
+  private final Set<Branch> blockedByTransfer = new LinkedHashSet<>();
 
   /** Slots in which no effect may start because they are being handed off to another process. */
-  private final BitSet held = new BitSet();
+  private final BitSet blockedSlots = new BitSet();
 
   /** Slots to hand off as soon as no effect runs in them. */
-  private BitSet parting = new BitSet();
+  private BitSet pendingHandoffSlots = new BitSet();
 
-  private long partUntilNanos;
+  private long handoffDeadlineNanos;
 
-  private long partFromNanos;
+  private long handoffNotBeforeNanos;
 
-  /** Slots that have become ready for handoff. They are also in {@link #held}. */
-  private BitSet parted = new BitSet();
+  /** Slots that have become ready for handoff. They are also in {@link #blockedSlots}. */
+  private BitSet readyHandoffSlots = new BitSet();
 
-  private Runnable onParted = () -> {};
+  private Runnable onHandoffReady = () -> {};
 
   private boolean stopped;
 
@@ -96,7 +96,7 @@ public final class EffectGuard {
   private volatile boolean drainingAll;
 
   /** The term or epoch of the most recent try to start an effect. */
-  private long actingTerm = NO_TERM;
+  private long activeTerm = NO_TERM;
 
   private EngineRuntime.@Nullable Cancellable timer;
 
@@ -109,38 +109,38 @@ public final class EffectGuard {
   /** Watches one deadline, the lease's or the grace period's, for the effects that depend on it. */
   private static final class Expiry {
     /** The renewal requested since the deadline came near, or null. */
-    private @Nullable Question question;
+    private @Nullable Renewal renewal;
 
     /** Requests a renewal if the deadline is near, and adds {@code effects} to {@code lost} if the renewal failed. */
-    void check(long leftNanos, List<Branch> effects, List<Question> toAsk, List<Branch> lost) {
-      if (leftNanos > ASK_NANOS || effects.isEmpty()) {
-        question = null;
-      } else if (question == null || question.confirmed) {
-        question = new Question(leftNanos > 0);
-        toAsk.add(question);
-      } else if (leftNanos <= 0 && isUnanswered(question)) {
-        question = null;
+    void check(long leftNanos, List<Branch> effects, List<Renewal> renewals, List<Branch> lost) {
+      if (leftNanos > RENEW_BEFORE_EXPIRY_NANOS || effects.isEmpty()) {
+        renewal = null;
+      } else if (renewal == null || renewal.confirmed) {
+        renewal = new Renewal(leftNanos > 0);
+        renewals.add(renewal);
+      } else if (leftNanos <= 0 && countCheckAndGiveUp(renewal)) {
+        renewal = null;
         lost.addAll(effects);
       }
     }
   }
 
   /** A pending request to renew the lease. */
-  private static final class Question {
+  private static final class Renewal {
     /** Whether the request was sent before the lease expired. If so, the response must also arrive before then. */
-    final boolean inTime;
+    final boolean sentBeforeExpiry;
 
-    int looks;
+    int checks;
     volatile boolean confirmed;
     volatile boolean failed;
 
-    Question(boolean inTime) {
-      this.inTime = inTime;
+    Renewal(boolean inTime) {
+      this.sentBeforeExpiry = inTime;
     }
 
-    void answered(boolean may) {
-      confirmed = may;
-      failed = !may;
+    void complete(boolean renewed) {
+      confirmed = renewed;
+      failed = !renewed;
     }
   }
 
@@ -148,14 +148,14 @@ public final class EffectGuard {
    * The number of abandoned bodies: they ignored the interrupt after a timeout, a cancellation or the loss of the
    * lease, and are still running.
    */
-  private final AtomicInteger left = new AtomicInteger();
+  private final AtomicInteger abandonedCount = new AtomicInteger();
 
-  public EffectGuard(EngineRuntime runtime, Mandate mandate, long marginMs) {
+  public EffectGuard(EngineRuntime runtime, ExecutionLease lease, long marginMs) {
     this.runtime = runtime;
-    this.mandate = mandate;
+    this.lease = lease;
     marginNanos = marginMs * NANOS_PER_MS;
-    partFromNanos = runtime.nanoTime();
-    reportedNanos = partFromNanos;
+    handoffNotBeforeNanos = runtime.nanoTime();
+    reportedNanos = handoffNotBeforeNanos;
   }
 
   /**
@@ -164,44 +164,44 @@ public final class EffectGuard {
    *
    * @param term the term or epoch in which the effect would run
    */
-  boolean tryStart(Branch who, long term) {
+  boolean tryStart(Branch branch, long term) {
     try (ShortLock _ = lock.hold()) {
       if (stopped) {
         return false;
       }
       // An owner's epoch may have the same number as that term.
-      if (term == handedOverTerm && mandate.isOfLeader()) {
-        barred.add(who);
+      if (term == transferredTerm && lease.isLeaderLease()) {
+        blockedByTransfer.add(branch);
         return false;
       }
-      if (held.get(slot(who))) {
-        waiting.add(who);
-        watch();
+      if (blockedSlots.get(slot(branch))) {
+        waiting.add(branch);
+        scheduleLeaseCheck();
         return false;
       }
-      actingTerm = term;
+      activeTerm = term;
       if (leaseLeftNanos() > 0) {
         // Checked after the lease: a change of the owner table can make a lease valid before this run has learned that
         // it belongs to another process.
-        if (!mandate.covers(slot(who), term)) {
+        if (!lease.covers(slot(branch), term)) {
           return false;
         }
-        running.put(who, runtime.nanoTime());
-        watch();
+        running.put(branch, runtime.nanoTime());
+        scheduleLeaseCheck();
         return true;
       }
-      waiting.add(who);
-      watch();
+      waiting.add(branch);
+      scheduleLeaseCheck();
       return false;
     }
   }
 
   /** Wakes the branches blocked by a leadership transfer. That block does not apply once workflows have owners. */
-  public void ownershipChanged() {
+  public void onOwnershipChanged() {
     List<Branch> again;
     try (ShortLock _ = lock.hold()) {
-      again = List.copyOf(barred);
-      barred.clear();
+      again = List.copyOf(blockedByTransfer);
+      blockedByTransfer.clear();
     }
     again.forEach(branch -> branch.wakeUp());
   }
@@ -213,7 +213,7 @@ public final class EffectGuard {
       stopped = true;
       interrupted = new ArrayList<>(running.keySet());
     }
-    interrupted.forEach(branch -> branch.effects().mandateLost());
+    interrupted.forEach(branch -> branch.effects().onLeaseLost());
   }
 
   /**
@@ -229,22 +229,22 @@ public final class EffectGuard {
   }
 
   /** Returns whether only effects with a recorded intent may still start. */
-  public boolean drainsAll() {
+  public boolean isDrainingAll() {
     return drainingAll;
   }
 
   /** Returns whether an at-most-once effect may start. */
-  boolean admitsOnce(Branch who) {
-    return !draining && !isHeld(slot(who));
+  boolean admitsAtMostOnce(Branch branch) {
+    return !draining && !isBlocked(slot(branch));
   }
 
-  private static int slot(Branch who) {
-    return who.incarnation().host().info().ownerSlot();
+  private static int slot(Branch branch) {
+    return branch.incarnation().host().info().ownerSlot();
   }
 
-  private boolean isHeld(int slot) {
+  private boolean isBlocked(int slot) {
     try (ShortLock _ = lock.hold()) {
-      return held.get(slot);
+      return blockedSlots.get(slot);
     }
   }
 
@@ -253,57 +253,57 @@ public final class EffectGuard {
    *
    * @return the slots that were newly blocked
    */
-  public BitSet hold(BitSet wanted) {
+  public BitSet blockIdleSlots(BitSet wanted) {
     try (ShortLock _ = lock.hold()) {
       BitSet free = (BitSet) wanted.clone();
       removeBusy(free);
-      free.andNot(held);
-      held.or(free);
+      free.andNot(blockedSlots);
+      blockedSlots.or(free);
       return free;
     }
   }
 
   /** Replaces the set of slots to hand off once no effect runs in them. The request expires at {@code untilNanos}. */
-  public void part(BitSet slots, long untilNanos) {
+  public void setPendingHandoff(BitSet slots, long untilNanos) {
     try (ShortLock _ = lock.hold()) {
-      parting = (BitSet) slots.clone();
-      partUntilNanos = untilNanos;
+      pendingHandoffSlots = (BitSet) slots.clone();
+      handoffDeadlineNanos = untilNanos;
     }
   }
 
   /** Sets the earliest time at which a pending slot may become ready for handoff. */
-  public void partFrom(long nanos) {
+  public void delayHandoffUntil(long nanos) {
     try (ShortLock _ = lock.hold()) {
-      partFromNanos = nanos;
+      handoffNotBeforeNanos = nanos;
     }
   }
 
   /** Adds slots to the pending handoff. */
-  public void partAlso(BitSet slots) {
+  public void addPendingHandoff(BitSet slots) {
     try (ShortLock _ = lock.hold()) {
-      parting.or(slots);
+      pendingHandoffSlots.or(slots);
     }
   }
 
   /** Returns the slots whose handoff is waiting for effects to end. */
-  public BitSet parting() {
+  public BitSet pendingHandoffSlots() {
     try (ShortLock _ = lock.hold()) {
-      return (BitSet) parting.clone();
+      return (BitSet) pendingHandoffSlots.clone();
     }
   }
 
   /** Sets the callback that runs shortly after slots become ready for handoff. */
-  public void onParted(Runnable action) {
+  public void onHandoffReady(Runnable action) {
     try (ShortLock _ = lock.hold()) {
-      onParted = action;
+      onHandoffReady = action;
     }
   }
 
   /** Returns and clears the set of slots that are ready for handoff. They remain blocked. */
-  public BitSet parted() {
+  public BitSet takeReadyHandoffSlots() {
     try (ShortLock _ = lock.hold()) {
-      BitSet all = parted;
-      parted = new BitSet();
+      BitSet all = readyHandoffSlots;
+      readyHandoffSlots = new BitSet();
       return all;
     }
   }
@@ -314,21 +314,21 @@ public final class EffectGuard {
    *
    * @return true if the slot was marked, so the branch must not start its effect
    */
-  boolean parts(Branch who) {
+  boolean tryMarkReadyForHandoff(Branch branch) {
     try (ShortLock _ = lock.hold()) {
-      int slot = slot(who);
-      if (!parting.get(slot)
-          || runtime.nanoTime() - partUntilNanos > 0
-          || runtime.nanoTime() - partFromNanos < 0
+      int slot = slot(branch);
+      if (!pendingHandoffSlots.get(slot)
+          || runtime.nanoTime() - handoffDeadlineNanos > 0
+          || runtime.nanoTime() - handoffNotBeforeNanos < 0
           || running.keySet().stream().anyMatch(other -> slot(other) == slot)) {
         return false;
       }
-      if (parted.isEmpty()) {
-        runtime.schedule(PARTED_MS, onParted);
+      if (readyHandoffSlots.isEmpty()) {
+        runtime.schedule(HANDOFF_BATCH_MS, onHandoffReady);
       }
-      parting.clear(slot);
-      parted.set(slot);
-      held.set(slot);
+      pendingHandoffSlots.clear(slot);
+      readyHandoffSlots.set(slot);
+      blockedSlots.set(slot);
       return true;
     }
   }
@@ -338,49 +338,49 @@ public final class EffectGuard {
   }
 
   /** Lets effects start in these slots again. */
-  public void release(BitSet slots) {
+  public void unblockSlots(BitSet slots) {
     try (ShortLock _ = lock.hold()) {
-      held.andNot(slots);
+      blockedSlots.andNot(slots);
     }
   }
 
   /** Unregisters a branch whose effect has ended or that no longer waits to start one. */
-  void finished(Branch who) {
+  void unregister(Branch branch) {
     try (ShortLock _ = lock.hold()) {
-      running.remove(who);
-      waiting.remove(who);
-      barred.remove(who);
+      running.remove(branch);
+      waiting.remove(branch);
+      blockedByTransfer.remove(branch);
     }
   }
 
   /** Returns whether the limit allows one more effect to be abandoned. */
-  boolean mayLeave() {
-    return left.get() < MAX_LEFT;
+  boolean canAbandon() {
+    return abandonedCount.get() < MAX_ABANDONED;
   }
 
   /** Counts an effect that was abandoned while its body is still running. */
-  void leftToItself() {
-    left.incrementAndGet();
+  void onAbandoned() {
+    abandonedCount.incrementAndGet();
   }
 
   /** Records that the body of an abandoned effect has returned. */
-  void leftHasEnded() {
-    left.decrementAndGet();
+  void onAbandonedReturned() {
+    abandonedCount.decrementAndGet();
   }
 
   /** Returns the number of abandoned bodies that are still running. */
-  public int left() {
-    return left.get();
+  public int abandonedCount() {
+    return abandonedCount.get();
   }
 
-  public int running() {
+  public int runningCount() {
     try (ShortLock _ = lock.hold()) {
       return running.size();
     }
   }
 
   /** Returns how long the oldest running effect has been running, or 0 if there is none. */
-  public long oldestNanos() {
+  public long oldestEffectAgeNanos() {
     try (ShortLock _ = lock.hold()) {
       return running.isEmpty() ? 0 : runtime.nanoTime() - running.values().iterator().next();
     }
@@ -391,13 +391,13 @@ public final class EffectGuard {
    * because the message that makes the successor campaign bypasses the lease and may arrive after the transfer was
    * aborted.
    */
-  public void handOver(long term) {
+  public void stopForLeadershipTransfer(long term) {
     List<Branch> stopped;
     try (ShortLock _ = lock.hold()) {
-      handedOverTerm = term;
+      transferredTerm = term;
       stopped = new ArrayList<>(running.keySet());
     }
-    stopped.forEach(branch -> branch.effects().mandateLost());
+    stopped.forEach(branch -> branch.effects().onLeaseLost());
   }
 
   /**
@@ -405,7 +405,7 @@ public final class EffectGuard {
    * another leader in between.
    */
   private long leaseLeftNanos() {
-    return leftNanos(mandate.untilNanos(actingTerm));
+    return leftNanos(lease.expiryNanos(activeTerm));
   }
 
   private long leftNanos(long until) {
@@ -413,43 +413,43 @@ public final class EffectGuard {
     return until == Long.MIN_VALUE ? -1 : until - runtime.nanoTime() - marginNanos;
   }
 
-  private void watch() {
+  private void scheduleLeaseCheck() {
     if (timer == null && !(running.isEmpty() && waiting.isEmpty())) {
-      long leftMs = running.isEmpty() || !waiting.isEmpty() ? 0 : (leaseLeftNanos() - ASK_NANOS) / NANOS_PER_MS;
-      timer = runtime.schedule(Math.clamp(leftMs, RECHECK_MS, MAX_RECHECK_MS), this::check);
+      long leftMs = running.isEmpty() || !waiting.isEmpty() ? 0 : (leaseLeftNanos() - RENEW_BEFORE_EXPIRY_NANOS) / NANOS_PER_MS;
+      timer = runtime.schedule(Math.clamp(leftMs, RECHECK_MS, MAX_RECHECK_MS), this::checkLease);
     }
   }
 
-  private void check() {
+  private void checkLease() {
     List<Branch> lost = new ArrayList<>();
     List<Branch> ready = new ArrayList<>();
-    List<Question> toAsk = new ArrayList<>();
+    List<Renewal> renewals = new ArrayList<>();
     BitSet longRunning;
     long term;
     try (ShortLock _ = lock.hold()) {
       timer = null;
-      term = actingTerm;
+      term = activeTerm;
       long leftNanos = leaseLeftNanos();
       if (leftNanos > 0) {
         ready.addAll(waiting);
         waiting.clear();
       }
-      Permit.Grace grace = mandate.grace();
+      OwnerLease.Grace grace = lease.grace();
       List<Branch> withGrace = new ArrayList<>();
       List<Branch> withoutGrace = new ArrayList<>();
-      if (leftNanos <= ASK_NANOS) {
+      if (leftNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
         running.keySet().forEach(who -> (grace.slots().get(slot(who)) ? withGrace : withoutGrace).add(who));
       }
-      leaseExpiry.check(leftNanos, withoutGrace, toAsk, lost);
-      graceExpiry.check(leftNanos(grace.untilNanos()), withGrace, toAsk, lost);
+      leaseExpiry.check(leftNanos, withoutGrace, renewals, lost);
+      graceExpiry.check(leftNanos(grace.untilNanos()), withGrace, renewals, lost);
       longRunning = longRunningSlotsIfDue();
-      watch();
+      scheduleLeaseCheck();
     }
     if (longRunning != null) {
-      mandate.longRunning(longRunning);
+      lease.reportLongRunning(longRunning);
     }
-    toAsk.forEach(question -> mandate.ask(term, question::answered));
-    lost.forEach(branch -> branch.effects().mandateLost());
+    renewals.forEach(question -> lease.renewNow(term, question::complete));
+    lost.forEach(branch -> branch.effects().onLeaseLost());
     ready.forEach(branch -> branch.wakeUp());
   }
 
@@ -460,7 +460,7 @@ public final class EffectGuard {
       return null;
     }
     reportedNanos = nowNanos;
-    long thresholdNanos = mandate.longRunningMs() * NANOS_PER_MS;
+    long thresholdNanos = lease.longRunningThresholdMs() * NANOS_PER_MS;
     BitSet slots = new BitSet();
     for (Map.Entry<Branch, Long> effect : running.entrySet()) {
       if (nowNanos - effect.getValue() < thresholdNanos) {
@@ -472,7 +472,7 @@ public final class EffectGuard {
   }
 
   /** Counts one check, and returns whether to stop waiting for the renewal. */
-  private static boolean isUnanswered(Question question) {
-    return question.failed || question.inTime || ++question.looks >= MAX_LOOKS;
+  private static boolean countCheckAndGiveUp(Renewal question) {
+    return question.failed || question.sentBeforeExpiry || ++question.checks >= MAX_RENEWAL_CHECKS;
   }
 }

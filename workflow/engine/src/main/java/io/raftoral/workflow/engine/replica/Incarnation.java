@@ -60,7 +60,7 @@ public final class Incarnation {
   /** The number of effects in flight. They share one fencing token. */
   private int runningEffects;
 
-  private long token;
+  private long fencingToken;
   private @Nullable OutcomeOrder order;
 
   /** Null until the incarnation is started. */
@@ -74,7 +74,7 @@ public final class Incarnation {
   /**
    * The sequence numbers of the signals that this incarnation has received. They may still be in the applied inbox.
    */
-  private Set<Long> claimed = Set.of();
+  private Set<Long> claimedSignals = Set.of();
 
   /** The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting. */
   private Map<String, Set<Branch>> waitingForChild = Map.of();
@@ -83,16 +83,16 @@ public final class Incarnation {
    * The branches that are about to be forked. Each function updates a head that was read from the store with what has
    * been applied since the branch was registered here.
    */
-  private Map<BranchPath, UnaryOperator<BranchHead>> coming = Map.of();
+  private Map<BranchPath, UnaryOperator<BranchHead>> pendingForks = Map.of();
 
   /** The number of positions replayed or produced, summed over all branches. */
-  private final AtomicLong passed = new AtomicLong();
+  private final AtomicLong positionCount = new AtomicLong();
 
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
 
   /** Why this incarnation was discarded, or null. Written under the lock; also read without it, to stop early. */
-  private volatile @Nullable String death;
+  private volatile @Nullable String discardReason;
 
   Incarnation(RunHost host, RunServices services, long number) {
     this.host = host;
@@ -114,7 +114,7 @@ public final class Incarnation {
 
   /** Throws {@link ThreadDiscarded} if this incarnation was discarded. */
   public void checkAlive() {
-    String why = death;
+    String why = discardReason;
     if (why != null) {
       throw new ThreadDiscarded(why);
     }
@@ -122,26 +122,26 @@ public final class Incarnation {
 
   /** Whether this incarnation has not been discarded. */
   boolean isAlive() {
-    return death == null;
+    return discardReason == null;
   }
 
   /** The number of positions replayed or produced, summed over all branches. */
-  public long passed() {
-    return passed.get();
+  public long positionCount() {
+    return positionCount.get();
   }
 
   /** Counts a position that a branch has replayed or produced. */
-  void passedOne() {
-    passed.incrementAndGet();
+  void countPosition() {
+    positionCount.incrementAndGet();
   }
 
   /** Adjusts the memory estimate by a change, positive or negative, in the JSON size of the workflow's values. */
-  public void retainsJson(long bytes) {
-    grows(Residency.DECODED_FACTOR * bytes);
+  public void chargeJsonBytes(long bytes) {
+    chargeBytes(Residency.DECODED_FACTOR * bytes);
   }
 
   /** Small changes are charged together, so that most steps take no lock for them. */
-  private void grows(long bytes) {
+  private void chargeBytes(long bytes) {
     if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
       try (ShortLock _ = host.hold()) {
         if (host.isCurrent(this)) {
@@ -152,8 +152,8 @@ public final class Incarnation {
   }
 
   /** Registers a saga that a branch opens. Does not return if the run is about to be ended by its timeout. */
-  void opensSaga(Branch branch) {
-    branch.until(
+  void openSaga(Branch branch) {
+    branch.parkUntil(
         () -> {
           boolean allowed = host.allowsSaga();
           openSagas += allowed ? 1 : 0;
@@ -162,34 +162,34 @@ public final class Incarnation {
   }
 
   /** Unregisters a saga that has ended. */
-  void closesSaga() {
+  void closeSaga() {
     try (ShortLock _ = host.hold()) {
       openSagas--;
     }
   }
 
   /** Claims a signal for the calling branch. Returns false if a branch of this incarnation has already received it. */
-  public boolean tryClaim(long sequence) {
+  public boolean tryClaimSignal(long sequence) {
     try (ShortLock _ = host.hold()) {
-      if (claimed.isEmpty()) {
-        claimed = new HashSet<>();
+      if (claimedSignals.isEmpty()) {
+        claimedSignals = new HashSet<>();
       }
-      return claimed.add(sequence);
+      return claimedSignals.add(sequence);
     }
   }
 
   /** Whether no branch of this incarnation has received the signal. */
-  public boolean isUnclaimed(long sequence) {
+  public boolean isSignalUnclaimed(long sequence) {
     try (ShortLock _ = host.hold()) {
-      return !claimed.contains(sequence);
+      return !claimedSignals.contains(sequence);
     }
   }
 
   /** Blocks the replica after an engine failure. Failures of workflow code are results and do not come here. */
-  void failed(Throwable unexpected) {
+  void onEngineFailure(Throwable unexpected) {
     LOG.error("the engine failed while it ran {} on node {}", host.info(), services.config().node(), unexpected);
     try (ShortLock _ = host.hold()) {
-      if (mayBeBlocked()) {
+      if (retainIfNeeded()) {
         host.block(
             RunProblem.of(
                 RunProblem.Kind.ENGINE_FAILURE, "the engine failed while it ran this replica: " + unexpected));
@@ -200,39 +200,39 @@ public final class Incarnation {
   /**
    * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once {@code again} succeeds.
    */
-  void lacksKey(PayloadException why, Supplier<?> again) {
+  void blockOnMissingKey(PayloadException why, Supplier<?> probe) {
     try (ShortLock _ = host.hold()) {
-      if (!mayBeBlocked()) {
+      if (!retainIfNeeded()) {
         return;
       }
       String message = why.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
-    lookForKey(again);
+    scheduleKeyCheck(probe);
   }
 
   /**
    * Returns whether this incarnation is still needed, and so should be reported as blocked. The shadow of a finished
    * run is discarded instead. Requires the lock.
    */
-  private boolean mayBeBlocked() {
-    if (host.isCurrent(this) && host.isOver()) {
-      host.removed();
+  private boolean retainIfNeeded() {
+    if (host.isCurrent(this) && host.isClosed()) {
+      host.closeAndDiscard();
     }
     return host.isCurrent(this);
   }
 
-  private void lookForKey(Supplier<?> again) {
+  private void scheduleKeyCheck(Supplier<?> probe) {
     var _ =
         services.runtime().schedule(
             KEY_CHECK_MS,
             () -> {
-              if (host.isWaitingForKey()) {
+              if (host.isBlockedAndOpen()) {
                 try {
-                  var _ = again.get();
-                  host.decide(true);
+                  var _ = probe.get();
+                  host.unblock(true);
                 } catch (PayloadException still) {
-                  lookForKey(again);
+                  scheduleKeyCheck(probe);
                 }
               }
             });
@@ -243,25 +243,25 @@ public final class Incarnation {
    * the run's lock: a reader may have to wait for the store and then for a carrier thread, which would stall the apply
    * thread.
    */
-  public List<BranchHead> expect(List<BranchPath> paths) {
+  public List<BranchHead> prepareForks(List<BranchPath> paths) {
     try (ShortLock _ = host.hold()) {
       checkAlive();
-      if (coming.isEmpty()) {
-        coming = new HashMap<>();
+      if (pendingForks.isEmpty()) {
+        pendingForks = new HashMap<>();
       }
-      paths.forEach(path -> coming.put(path, UnaryOperator.identity()));
+      paths.forEach(path -> pendingForks.put(path, UnaryOperator.identity()));
     }
     return paths.stream().map(path -> services.reader().branch(host.info(), path)).toList();
   }
 
   /** Handles the refusal of a proposal. Called on the driver's thread. */
-  void refused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
+  void onProposalRefused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
-      if (branch.journal().refused(proposal, reason, death == null)) {
+      if (branch.journal().handleRefusal(proposal, reason, discardReason == null)) {
         return;
       }
-      if (death != null) {
-        host.refused(this);
+      if (discardReason != null) {
+        host.onDrainingProposalRefused(this);
       } else if (host.isCurrent(this)) {
         host.discardAndRebuild("a proposal was refused (" + reason + ")");
       }
@@ -271,7 +271,7 @@ public final class Incarnation {
   /** Resends a refused proposal after its backoff. */
   void resend(Branch branch, BranchJournal.Proposal proposal) {
     try (ShortLock _ = host.hold()) {
-      if (death == null) {
+      if (discardReason == null) {
         branch.journal().resend(proposal);
         branch.wakeUp();
       }
@@ -286,40 +286,40 @@ public final class Incarnation {
     main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
   }
 
-  /** Creates a branch that was {@linkplain #expect registered} before. */
+  /** Creates a branch that was {@linkplain #prepareForks registered} before. */
   public Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
-    grows(Residency.BRANCH_BYTES);
+    chargeBytes(Residency.BRANCH_BYTES);
     checkAlive();
     if (forked == null) {
       forked = new TreeMap<>();
       forked.put(parent.path(), parent);
     }
-    BranchHead head = Objects.requireNonNull(coming.remove(path)).apply(read);
+    BranchHead head = Objects.requireNonNull(pendingForks.remove(path)).apply(read);
     Branch branch = new Branch(this, host, services, path, head, parent, emptyBase);
     forked.put(path, branch);
     return branch;
   }
 
   /** Called when outcomes have been applied to a branch that has not been created here, or has been removed. */
-  void advancedUnseen(BranchPath path, BranchHead head) {
-    if (coming.containsKey(path)) {
-      coming.put(path, read -> read.next() > head.next() ? read : head);
+  void onUnknownBranchAdvanced(BranchPath path, BranchHead head) {
+    if (pendingForks.containsKey(path)) {
+      pendingForks.put(path, read -> read.next() > head.next() ? read : head);
     }
   }
 
   /** Called when an intent has been applied to a branch that has not been created here, or has been removed. */
-  void intentHeldUnseen(BranchPath path, Author by, long position) {
-    UnaryOperator<BranchHead> before = coming.get(path);
+  void onUnknownBranchIntent(BranchPath path, Author by, long position) {
+    UnaryOperator<BranchHead> before = pendingForks.get(path);
     if (before != null) {
-      coming.put(path, read -> before.apply(read).withIntent(by, position));
+      pendingForks.put(path, read -> before.apply(read).withIntent(by, position));
     }
   }
 
   /** Removes a joined branch if it has finished and has no proposals in flight. */
-  public void forget(Branch branch) {
-    if (forked != null && branch.isFinished() && branch.journal().resolved()) {
+  public void removeIfFinished(Branch branch) {
+    if (forked != null && branch.isFinished() && branch.journal().isResolved()) {
       forked.remove(branch.path());
-      grows(-Residency.BRANCH_BYTES);
+      chargeBytes(-Residency.BRANCH_BYTES);
     }
   }
 
@@ -334,7 +334,7 @@ public final class Incarnation {
   }
 
   /** Marks this incarnation as active, if it is not yet, and returns its author. */
-  Author startActing() {
+  Author activate() {
     Author name = author;
     if (name == null) {
       name = new Author(host.activeEpoch(), number);
@@ -344,11 +344,11 @@ public final class Incarnation {
   }
 
   /** Whether any branch has become active. */
-  boolean hasActed() {
+  boolean hasBeenActive() {
     return author != null;
   }
 
-  boolean isBy(Author other) {
+  boolean hasAuthor(Author other) {
     return other.equals(author);
   }
 
@@ -363,7 +363,7 @@ public final class Incarnation {
   }
 
   /** Registers a branch to be woken when the child ends. */
-  void waitsFor(String child, Branch branch) {
+  void registerChildWaiter(String child, Branch branch) {
     if (waitingForChild.isEmpty()) {
       waitingForChild = new HashMap<>();
     }
@@ -371,7 +371,7 @@ public final class Incarnation {
   }
 
   /** Wakes the branches that wait for a child that has ended. */
-  void childOver(String child) {
+  void onChildEnded(String child) {
     Set<Branch> waiting = waitingForChild.isEmpty() ? null : waitingForChild.remove(child);
     if (waiting != null) {
       waiting.forEach(Branch::wakeUp);
@@ -379,34 +379,34 @@ public final class Incarnation {
   }
 
   /** Called when the run or some of its branches are cancelled. Interrupts their effects and wakes all threads. */
-  public void cancelRequested() {
-    host.somethingChanged();
-    branches().forEach(branch -> branch.effects().cancel());
+  public void onCancelRequested() {
+    host.countChange();
+    branches().forEach(branch -> branch.effects().interruptIfCancelled());
     wakeUp();
   }
 
   /** Called when this incarnation's outcomes have been applied. {@code branch} is null if it has been removed. */
-  void confirmed(@Nullable Branch branch, long first, long last) {
+  void onConfirmed(@Nullable Branch branch, long first, long last) {
     if (branch != null) {
-      branch.confirmed(first, last);
-      order().released().forEach(Branch::wakeUp);
+      branch.onConfirmed(first, last);
+      order().takeReadyWaiters().forEach(Branch::wakeUp);
     }
   }
 
   /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
-  void applied(BranchPath path, long position) {
+  void onProposalApplied(BranchPath path, long position) {
     Branch branch = branch(path);
     if (branch != null) {
-      branch.journal().applied(position);
+      branch.journal().onProposalApplied(position);
     }
   }
 
   /** Reloads the branch heads after the state was replaced by a snapshot. */
-  void restored() {
-    branches().forEach(branch -> branch.journal().replaced(host.head(branch.path())));
-    for (BranchPath path : List.copyOf(coming.keySet())) {
+  void onSnapshotRestored() {
+    branches().forEach(branch -> branch.journal().resetHead(host.head(branch.path())));
+    for (BranchPath path : List.copyOf(pendingForks.keySet())) {
       BranchHead head = host.head(path);
-      coming.put(path, _ -> head);
+      pendingForks.put(path, _ -> head);
     }
     wakeUp();
   }
@@ -417,17 +417,17 @@ public final class Incarnation {
   }
 
   /** Called when the lease ends, or leadership is transferred, while an effect of this incarnation is running. */
-  void mandateLost() {
+  void onLeaseLost() {
     if (host.isCurrent(this)) {
       host.discardAndRebuild("the lease ended while an effect ran");
     }
   }
 
   /** Discards this incarnation. Its threads unwind at their next operation, and effects in flight are interrupted. */
-  void die(String why) {
-    if (death == null) {
-      death = why;
-      branches().forEach(Branch::die);
+  void discard(String why) {
+    if (discardReason == null) {
+      discardReason = why;
+      branches().forEach(Branch::discard);
     }
   }
 
@@ -436,7 +436,7 @@ public final class Incarnation {
     if (abandon) {
       branches().forEach(Branch::abandon);
     }
-    die("the node was stopped");
+    discard("the node was stopped");
   }
 
   /**
@@ -444,15 +444,15 @@ public final class Incarnation {
    * there are none. Concurrent effects reach their target in any order, so with different tokens the target could
    * reject the older one although the owner has not changed.
    */
-  long effectBegins(long newest) {
+  long beginEffect(long newest) {
     if (runningEffects++ == 0) {
-      token = newest;
+      fencingToken = newest;
     }
-    return token;
+    return fencingToken;
   }
 
   /** Unregisters a started effect once its branch no longer waits for it. */
-  void effectEnds() {
+  void endEffect() {
     runningEffects--;
   }
 
@@ -463,29 +463,29 @@ public final class Incarnation {
 
   /** Whether every outcome is confirmed and no proposal is in flight. */
   public boolean allConfirmed() {
-    return (order == null || order.allConfirmed()) && resolved();
+    return (order == null || order.allConfirmed()) && isResolved();
   }
 
   /** Whether every proposal has been applied or refused. */
-  boolean resolved() {
-    return branches().stream().allMatch(branch -> branch.journal().resolved());
+  boolean isResolved() {
+    return branches().stream().allMatch(branch -> branch.journal().isResolved());
   }
 
   /** Whether an at-most-once effect is running, or its outcome is still in flight. */
-  boolean owesOutcome() {
-    return branches().stream().anyMatch(branch -> branch.effects().owesOutcome());
+  boolean hasAtMostOnceInFlight() {
+    return branches().stream().anyMatch(branch -> branch.effects().hasUnconfirmedAtMostOnce());
   }
 
   /** Whether an effect would be lost or repeated if another process resumed the run from the current journals. */
-  boolean hasEffectUnderWay() {
-    return branches().stream().anyMatch(branch -> branch.effects().isUnderWay());
+  boolean hasEffectInFlight() {
+    return branches().stream().anyMatch(branch -> branch.effects().isInFlight());
   }
 
   /**
    * Whether no thread has entries left to read. Threads usually catch up in path order, so the last is checked first.
    */
-  boolean isThrough() {
-    return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isThrough);
+  boolean isCaughtUp() {
+    return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isCaughtUp);
   }
 
   /** Whether every unfinished branch is waiting for an external event. */

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Operation {
 
   /** The maximum length of a value in a divergence report. */
-  int SHOWN_CHARS = 200;
+  int MAX_VALUE_CHARS = 200;
 
   /** The maximum length of the name from which a suggested change ID is built, in characters. */
-  int MAX_ID = 64;
+  int MAX_CHANGE_ID_CHARS = 64;
 
   /** Whether {@code recorded} is a possible outcome of this operation. */
   default boolean matches(Outcome recorded) {
@@ -45,20 +45,20 @@ public sealed interface Operation {
               && (!(r.result() instanceof Result.Value v) || Arrays.equals(v.json(), a.json));
       case Effect e ->
           recorded instanceof Outcome.EffectDone r && r.name().equals(e.name) && r.attempt() == e.attempt
-              || handles(e.signals, recorded);
+              || isHandledSignal(e.signals, recorded);
       case Compute c -> recorded instanceof Outcome.Computed r && r.name().equals(c.name);
       case SetTimer s -> recorded instanceof Outcome.TimerSet r && r.durationMs() == s.durationMs;
-      case Wait w -> w.ends(recorded);
+      case Wait w -> w.isEndedBy(recorded);
       case Poll p ->
           recorded instanceof Outcome.NothingReceived n && n.signal().equals(p.signal)
               || recorded instanceof Outcome.Received r && r.entry().name().equals(p.signal);
-      case Answer a ->
+      case UpdateResponse a ->
           recorded instanceof Outcome.Answered r
               && r.requestId().equals(a.requestId)
-              && sameEnd(a.result, r.result());
+              && isSameResult(a.result, r.result());
       case Fork f -> recorded instanceof Outcome.Forked r && r.join() == f.join && r.children() == f.children;
-      case Joining j -> recorded instanceof Outcome.Joined || handles(j.signals, recorded);
-      case BranchEnd b -> recorded instanceof Outcome.BranchEnded r && sameEnd(b.result, r.result());
+      case AwaitJoin j -> recorded instanceof Outcome.Joined || isHandledSignal(j.signals, recorded);
+      case BranchEnd b -> recorded instanceof Outcome.BranchEnded r && isSameResult(b.result, r.result());
       case StartChild c ->
           recorded instanceof Outcome.ChildStarted r
                   && r.start().workflowId().equals(c.start.workflowId())
@@ -67,26 +67,26 @@ public sealed interface Operation {
               || recorded instanceof Outcome.ChildEnded refused && refused.workflowId().equals(c.start.workflowId());
       case MarkVersion v -> recorded instanceof Outcome.VersionMarked r && r.changeId().equals(v.changeId);
       case ReadTime t -> recorded instanceof Outcome.TimeRead;
-      case DrawUuid d -> recorded instanceof Outcome.UuidDrawn;
+      case GenerateUuid d -> recorded instanceof Outcome.UuidDrawn;
       case End e ->
           recorded instanceof Outcome.Ended r
               // A timeout determines the run's end, whatever the code returns.
               && (r.status() == RunStatus.TIMED_OUT
                   || r.status() == e.end.status()
-                      && sameEnd(e.end.result(), r.result())
-                      && r.handsOnChildren() == e.end.handsOnChildren()
+                      && isSameResult(e.end.result(), r.result())
+                      && r.transfersChildren() == e.end.transfersChildren()
                   // The active node failed the run because not all members supported handing over children yet.
-                  || e.end.handsOnChildren() && r.status() == RunStatus.FAILED);
+                  || e.end.transfersChildren() && r.status() == RunStatus.FAILED);
     };
   }
 
-  private static boolean handles(Set<String> signals, Outcome recorded) {
+  private static boolean isHandledSignal(Set<String> signals, Outcome recorded) {
     return recorded instanceof Outcome.Received r && signals.contains(r.entry().name());
   }
 
   /**
    * Whether a cancellation may be delivered instead of this operation's outcome. That applies to operations that wait,
-   * or start something that must be awaited. {@link Joining} is an exception: the cancellation is delivered to the
+   * or start something that must be awaited. {@link AwaitJoin} is an exception: the cancellation is delivered to the
    * forked branches, and the parent sees their results.
    */
   default boolean isCancellable() {
@@ -96,7 +96,7 @@ public sealed interface Operation {
   /**
    * Compares values by content, but failures only by type: messages may differ harmlessly, for example in an address.
    */
-  private static boolean sameEnd(Result mine, Result theirs) {
+  private static boolean isSameResult(Result mine, Result theirs) {
     return mine instanceof Result.Failure m && theirs instanceof Result.Failure t
         ? m.type().equals(t.type())
         : mine.equals(theirs);
@@ -109,13 +109,13 @@ public sealed interface Operation {
    * @param values formats or redacts values, since the report is stored in the cluster
    */
   default RunProblem divergence(JournalEntry recorded, Predicate<String> isTaken, UnaryOperator<String> values) {
-    String expected = shown(recorded.outcome(), values);
+    String expected = describe(recorded.outcome(), values);
     String known = ApplicationFrames.line();
     String line = this instanceof End ? "its end" : known.isEmpty() ? "an unknown line" : known;
     String message =
         "the replica diverged at position " + recorded.position() + ": recorded is \"" + expected
-            + "\", but its code asks for \"" + shown(values) + "\" at " + line + "; " + advice(recorded, isTaken);
-    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), expected, shown(values), line, List.of());
+            + "\", but its code asks for \"" + describe(values) + "\" at " + line + "; " + advice(recorded, isTaken);
+    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), expected, describe(values), line, List.of());
   }
 
   /**
@@ -123,7 +123,7 @@ public sealed interface Operation {
    * valid, but this node would have made a different external call. Returns null if the arguments do not differ in
    * anything that JSON preserves.
    */
-  default @Nullable RunProblem otherArguments(JournalEntry recorded, UnaryOperator<String> values) {
+  default @Nullable RunProblem argumentDivergence(JournalEntry recorded, UnaryOperator<String> values) {
     String argument =
         this instanceof Effect e && e.arguments != null && recorded.outcome() instanceof Outcome.EffectDone done
             ? e.arguments.difference(done.arguments())
@@ -138,7 +138,7 @@ public sealed interface Operation {
             + (line.isEmpty() ? "an unknown line" : line)
             + "; the workflow code and its inputs must be the same on every node."
             + " Read node-specific configuration inside the side effect";
-    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), shown(recorded.outcome(), values), shown(values), line, List.of());
+    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), describe(recorded.outcome(), values), describe(values), line, List.of());
   }
 
   private String advice(JournalEntry recorded, Predicate<String> isTaken) {
@@ -147,14 +147,14 @@ public sealed interface Operation {
           + "\"), with which this run began: put it back until all such runs have ended, and start the nodes with that";
     }
     return "if the code was changed since the run began, let such runs go on as they were, and start the nodes with that: if (changed(\""
-        + changeId(recorded, isTaken)
+        + suggestChangeId(recorded, isTaken)
         + "\")) { what is new } else { what was there before }. Otherwise the code does not do the same on every node, as it has to";
   }
 
   /** Suggests an unused change ID that is derived from the operation's name. */
-  private String changeId(JournalEntry recorded, Predicate<String> isTaken) {
+  private String suggestChangeId(JournalEntry recorded, Predicate<String> isTaken) {
     String subject = subject().isEmpty() ? recorded.outcome().name() : subject();
-    String name = Texts.start(subject, MAX_ID).replaceAll("[^\\p{L}\\p{N}._]+", "-").replaceAll("^-+|-+$", "");
+    String name = Texts.start(subject, MAX_CHANGE_ID_CHARS).replaceAll("[^\\p{L}\\p{N}._]+", "-").replaceAll("^-+|-+$", "");
     String id = name.isEmpty() ? "change-" + recorded.position() : name;
     String free = id;
     for (int i = 2; isTaken.test(free); i++) {
@@ -164,8 +164,8 @@ public sealed interface Operation {
   }
 
   /** Whether the operation may take long, so that operators should see it while it is in progress. */
-  default boolean lasts() {
-    return this instanceof Effect || this instanceof Wait || this instanceof Joining || this instanceof Compute;
+  default boolean isLongRunning() {
+    return this instanceof Effect || this instanceof Wait || this instanceof AwaitJoin || this instanceof Compute;
   }
 
   /** The name of the variable, effect, signal or other target of the operation; empty if it has none. */
@@ -182,66 +182,66 @@ public sealed interface Operation {
   }
 
   /** Describes this operation for the workflow's own code, without redacting values. */
-  default String shown() {
-    return shown(UnaryOperator.identity());
+  default String describe() {
+    return describe(UnaryOperator.identity());
   }
 
   /** Describes this operation for a report. */
-  default String shown(UnaryOperator<String> values) {
+  default String describe(UnaryOperator<String> values) {
     return switch (this) {
-      case Assign a -> "assign " + a.variable + " = " + shown(a.json, values);
-      case Effect e -> Effect.shown(e.name, e.attempt);
+      case Assign a -> "assign " + a.variable + " = " + describe(a.json, values);
+      case Effect e -> Effect.describe(e.name, e.attempt);
       case Compute c -> "compute " + c.name;
       case SetTimer s -> "timer-set of " + s.durationMs + " ms";
-      case Wait w -> w.purpose.shown(w.name);
+      case Wait w -> w.purpose.describe(w.name);
       case Poll p -> "poll signal " + p.signal;
-      case Answer a -> shown("answer", a.result, values);
+      case UpdateResponse a -> describe("answer", a.result, values);
       case Fork f -> "fork of " + f.children + " branches, " + f.join;
-      case Joining j -> "join";
-      case BranchEnd b -> shown("end of the branch", b.result, values);
+      case AwaitJoin j -> "join";
+      case BranchEnd b -> describe("end of the branch", b.result, values);
       case StartChild c -> "start of child " + c.start.workflowId();
       case MarkVersion v -> "version of " + v.changeId;
       case ReadTime t -> "now";
-      case DrawUuid d -> "uuid";
-      case End e -> shown("end", e.end.result(), values);
+      case GenerateUuid d -> "uuid";
+      case End e -> describe("end", e.end.result(), values);
     };
   }
 
   /** Describes a recorded outcome for a report. */
-  static String shown(Outcome outcome, UnaryOperator<String> values) {
+  static String describe(Outcome outcome, UnaryOperator<String> values) {
     return switch (outcome) {
-      case Outcome.Assigned a -> shown("assign " + a.variable() + " =", a.result(), values);
-      case Outcome.EffectDone e -> Effect.shown(e.name(), e.attempt());
+      case Outcome.Assigned a -> describe("assign " + a.variable() + " =", a.result(), values);
+      case Outcome.EffectDone e -> Effect.describe(e.name(), e.attempt());
       case Outcome.Computed c -> "compute " + c.name();
       case Outcome.TimerSet t -> "timer-set of " + t.durationMs() + " ms";
       case Outcome.TimerFired t -> "timer-fired";
       case Outcome.TimeRead t -> "now";
       case Outcome.UuidDrawn u -> "uuid";
       case Outcome.LimitReached l -> "limit";
-      case Outcome.Ended e -> shown("end", e.result(), values);
+      case Outcome.Ended e -> describe("end", e.result(), values);
       case Outcome.Received r -> (r.entry().update() ? "update " : "signal ") + r.entry().name();
       case Outcome.NothingReceived n -> "no signal " + n.signal();
-      case Outcome.Answered a -> shown("answer", a.result(), values);
+      case Outcome.Answered a -> describe("answer", a.result(), values);
       case Outcome.Cancelled c -> "cancel";
       case Outcome.Forked f -> "fork of " + f.children() + " branches, " + f.join();
       case Outcome.Joined j -> "join";
-      case Outcome.BranchEnded b -> shown("end of the branch", b.result(), values);
+      case Outcome.BranchEnded b -> describe("end of the branch", b.result(), values);
       case Outcome.ChildStarted c -> "start of child " + c.start().workflowId();
       case Outcome.ChildEnded c -> "end of child " + c.workflowId();
       case Outcome.VersionMarked v -> "version of " + v.changeId();
     };
   }
 
-  private static String shown(String what, Result result, UnaryOperator<String> values) {
+  private static String describe(String what, Result result, UnaryOperator<String> values) {
     return switch (result) {
-      case Result.Value v -> what + " " + shown(v.json(), values);
+      case Result.Value v -> what + " " + describe(v.json(), values);
       case Result.Failure f -> what + " with " + f.type();
       case Result.Unknown u -> what + " unknown";
     };
   }
 
-  private static String shown(byte[] json, UnaryOperator<String> values) {
-    return values.apply(Texts.cut(Payloads.text(json), SHOWN_CHARS));
+  private static String describe(byte[] json, UnaryOperator<String> values) {
+    return values.apply(Texts.cut(Payloads.text(json), MAX_VALUE_CHARS));
   }
 
   /** Assigns a replicated variable. */
@@ -272,7 +272,7 @@ public sealed interface Operation {
    * @param sinceMs when the first attempt started
    * @param error the error of the last attempt
    */
-  record Failing(int attempts, long sinceMs, String error) {}
+  record FailedAttempts(int attempts, long sinceMs, String error) {}
 
   /**
    * One attempt of a side effect.
@@ -282,9 +282,9 @@ public sealed interface Operation {
    * @param arguments the fingerprints of its arguments, or null if they are not compared
    */
   record Effect(
-      String name, int attempt, Set<String> signals, Span span, @Nullable Failing failing, @Nullable ArgumentPrints arguments)
+      String name, int attempt, Set<String> signals, Span span, @Nullable FailedAttempts failing, @Nullable ArgumentPrints arguments)
       implements Operation {
-    static String shown(String name, int attempt) {
+    static String describe(String name, int attempt) {
       return "effect " + name + ", attempt " + attempt;
     }
   }
@@ -304,14 +304,14 @@ public sealed interface Operation {
     /** The backoff before a failed effect is retried. */
     RETRY("back-off of effect ");
 
-    private final String shown;
+    private final String label;
 
-    Purpose(String shown) {
-      this.shown = shown;
+    Purpose(String label) {
+      this.label = label;
     }
 
-    private String shown(String name) {
-      return shown + name;
+    private String describe(String name) {
+      return label + name;
     }
   }
 
@@ -323,12 +323,12 @@ public sealed interface Operation {
    * @param span has a deadline if a timer may end the wait
    * @param failing the failed attempts of the effect that is to be retried, otherwise null
    */
-  record Wait(Purpose purpose, String name, Set<String> signals, Span span, @Nullable Failing failing) implements Operation {
-    private boolean ends(Outcome recorded) {
+  record Wait(Purpose purpose, String name, Set<String> signals, Span span, @Nullable FailedAttempts failing) implements Operation {
+    private boolean isEndedBy(Outcome recorded) {
       return switch (recorded) {
         case Outcome.TimerFired t -> span.untilMs != RunHead.NEVER;
         case Outcome.ChildEnded c -> purpose == Purpose.CHILD && c.workflowId().equals(name);
-        default -> handles(signals, recorded);
+        default -> isHandledSignal(signals, recorded);
       };
     }
   }
@@ -337,7 +337,7 @@ public sealed interface Operation {
   record Poll(String signal) implements Operation {}
 
   /** Responds to an update. */
-  record Answer(String requestId, Result result) implements Operation {}
+  record UpdateResponse(String requestId, Result result) implements Operation {}
 
   /** Forks branches. */
   record Fork(Outcome.Join join, int children) implements Operation {}
@@ -347,7 +347,7 @@ public sealed interface Operation {
    *
    * @param signals the names of the signals and updates that may be handled meanwhile
    */
-  record Joining(Set<String> signals, long sinceMs) implements Operation {}
+  record AwaitJoin(Set<String> signals, long sinceMs) implements Operation {}
 
   /** Ends a branch. */
   record BranchEnd(Result result) implements Operation {}
@@ -362,7 +362,7 @@ public sealed interface Operation {
   record ReadTime() implements Operation {}
 
   /** Generates a random UUID. */
-  record DrawUuid() implements Operation {}
+  record GenerateUuid() implements Operation {}
 
   /** Ends the run. */
   record End(Outcome.Ended end) implements Operation {}

@@ -13,7 +13,7 @@ final class OutcomeOrder {
   /** Indicates the absence of a sequence number. */
   static final long NONE = 0;
 
-  private long last = NONE;
+  private long lastSequence = NONE;
 
   /** The branches with unconfirmed outcomes, by the sequence number of their oldest one. */
   private final TreeMap<Long, Branch> unconfirmed = new TreeMap<>();
@@ -22,12 +22,12 @@ final class OutcomeOrder {
   private final TreeMap<Long, Branch> waiting = new TreeMap<>();
 
   /** Allocates the next sequence number. */
-  long next() {
-    return ++last;
+  long nextSequence() {
+    return ++lastSequence;
   }
 
   /** Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be {@link #NONE}. */
-  void changed(Branch branch, long before, long now) {
+  void updateOldest(Branch branch, long before, long now) {
     if (before != NONE) {
       unconfirmed.remove(before);
     }
@@ -37,8 +37,8 @@ final class OutcomeOrder {
   }
 
   /** Whether every outcome with a lower sequence number is confirmed. */
-  private boolean committedBefore(long moment) {
-    return unconfirmed.isEmpty() || unconfirmed.firstKey() > moment;
+  private boolean isConfirmedBefore(long sequence) {
+    return unconfirmed.isEmpty() || unconfirmed.firstKey() > sequence;
   }
 
   boolean allConfirmed() {
@@ -48,21 +48,21 @@ final class OutcomeOrder {
   /**
    * Returns whether every outcome with a lower sequence number is confirmed. If not, registers the branch as waiting.
    */
-  boolean committedBefore(long moment, Branch branch) {
-    boolean committed = committedBefore(moment);
+  boolean checkConfirmedOrRegister(long sequence, Branch branch) {
+    boolean committed = isConfirmedBefore(sequence);
     if (!committed) {
-      waiting.put(moment, branch);
+      waiting.put(sequence, branch);
     }
     return committed;
   }
 
   /** Removes and returns the waiting branches whose earlier outcomes are all confirmed. */
-  List<Branch> released() {
+  List<Branch> takeReadyWaiters() {
     if (waiting.isEmpty()) {
       return List.of();
     }
     List<Branch> released = new ArrayList<>();
-    while (!waiting.isEmpty() && committedBefore(waiting.firstKey())) {
+    while (!waiting.isEmpty() && isConfirmedBefore(waiting.firstKey())) {
       released.add(waiting.pollFirstEntry().getValue());
     }
     return released;

@@ -54,7 +54,7 @@ public final class Reencryption {
 
   private Outcome decrypted(Outcome stored) {
     return stored instanceof Outcome.Received received
-        ? new Outcome.Received(received.entry(), envelopes.open("why a signal was ignored", received.unreadable()))
+        ? new Outcome.Received(received.entry(), envelopes.open("why a signal was ignored", received.decodeError()))
         : SealedOutcomes.open(envelopes, stored);
   }
 
@@ -81,9 +81,9 @@ public final class Reencryption {
     }
     freeBytes[0] -= startInput.length;
     TreeMap<Long, byte[]> signals = new TreeMap<>();
-    if (head.asks().pending() > 0) {
+    if (head.requests().pending() > 0) {
       var _ =
-          reader.signal(stored, 1, head.asks().signals(), entry -> {
+          reader.findSignal(stored, 1, head.requests().signals(), entry -> {
             byte[] current = signal(entry).value();
             if (!Arrays.equals(current, entry.value()) && current.length + SIGNAL_OVERHEAD_BYTES <= freeBytes[0]) {
               freeBytes[0] -= current.length + SIGNAL_OVERHEAD_BYTES;

@@ -115,7 +115,7 @@ public final class Residency {
     endSuspension();
     sizeBytes = initialBytes();
     // A permit that was granted to a sleeping run is idle until the run claims it.
-    boolean reserved = account == null || account.reserve(host.isActive(), host.hasKeptTurns());
+    boolean reserved = account == null || account.reserve(host.isActive(), host.hasRetainedQueuePositions());
     if (reserved || !host.isActive()) {
       setActivities(List.of());
     } else {
@@ -144,7 +144,7 @@ public final class Residency {
   void resized(Incarnation incarnation, long growthBytes) {
     sizeBytes += growthBytes;
     RunMemory.Account open = account;
-    if (open != null && open.resize(sizeBytes, growthBytes < 0) && !incarnation.hasActed()) {
+    if (open != null && open.resize(sizeBytes, growthBytes < 0) && !incarnation.hasBeenActive()) {
       unload(false);
       host.load();
     }
@@ -185,7 +185,7 @@ public final class Residency {
       if (!isWaiting(incarnation)) {
         return false;
       }
-      return incarnation.branches().stream().anyMatch(branch -> branch.effects().awaited() != null) ? trySleep() : trySuspend(incarnation);
+      return incarnation.branches().stream().anyMatch(branch -> branch.effects().awaitedPermit() != null) ? trySleep() : trySuspend(incarnation);
     }
   }
 
@@ -195,7 +195,7 @@ public final class Residency {
 
   private boolean tryEvictShadow(Incarnation incarnation) {
     // A thread that is stuck in workflow code would keep its memory, and each reload would add another one.
-    if (incarnation.branches().stream().anyMatch(branch -> !branch.isFinished() && branch.busy())) {
+    if (incarnation.branches().stream().anyMatch(branch -> !branch.isFinished() && branch.isRunning())) {
       return false;
     }
     unload(false);
@@ -208,7 +208,7 @@ public final class Residency {
     if (sleepProposedNanos != null && nowNanos - sleepProposedNanos < SLEEP_RETRY_NANOS) {
       return true;
     }
-    boolean proposed = sleeping.proposeEarly(host);
+    boolean proposed = sleeping.tryProposeEarlySleep(host);
     sleepProposedNanos = proposed ? nowNanos : null;
     return proposed;
   }
@@ -221,7 +221,7 @@ public final class Residency {
     for (Branch branch : incarnation.branches()) {
       if (!branch.isFinished()) {
         untilMs = Math.min(untilMs, branch.idleUntilMs());
-        idleNanos = Math.min(idleNanos, nowNanos - branch.movedNanos());
+        idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
       }
     }
     if (untilMs <= services.clock().nowMs()) {
@@ -232,7 +232,7 @@ public final class Residency {
   }
 
   private void suspend(Suspension waiting) {
-    List<RunActivity> waitsFor = new LiveRun(host, services, "").activities(SleepingRuns.MAX_KEPT);
+    List<RunActivity> waitsFor = new LiveRun(host, services, "").activities(SleepingRuns.MAX_STORED_ACTIVITIES);
     unload(true);
     suspension = waiting;
     setActivities(waitsFor);
@@ -240,7 +240,7 @@ public final class Residency {
   }
 
   private void unload(boolean suspends) {
-    host.dismiss("it was evicted from memory");
+    host.discardIncarnation("it was evicted from memory");
     if (account != null) {
       account.evicted(suspends);
     }

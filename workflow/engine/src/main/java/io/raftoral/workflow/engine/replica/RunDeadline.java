@@ -9,36 +9,36 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an open saga: then it is
- * cancelled and gets {@link #UNDO_MS} to compensate.
+ * cancelled and gets {@link #COMPENSATION_TIMEOUT_MS} to compensate.
  *
  * <p>Only the run's threads know whether a saga is open, and only after they have replayed the journal. Once this
  * class has decided that none is open, no saga can be opened. Guarded by the run's lock.
  */
 final class RunDeadline {
   /** How long a run may compensate after its timeout: one hour. */
-  static final long UNDO_MS = 3_600_000;
+  static final long COMPENSATION_TIMEOUT_MS = 3_600_000;
 
   /** The delay before the expiry is proposed again. */
-  private static final long AGAIN_MS = 1_000;
+  private static final long RETRY_MS = 1_000;
 
   /**
    * After this many checks (a few seconds), a thread that is still running past its last entry counts as caught up.
    */
-  private static final int MAX_UNREADY = 10;
+  private static final int MAX_REPLAY_CHECKS = 10;
 
-  private static final long NO_TERM = -1;
+  private static final long NO_EPOCH = -1;
 
   private final RunHost host;
   private final RunServices services;
   private final RunInfo info;
 
   /** The number of checks at which the threads had not finished their replay. */
-  private int unready;
+  private int replayChecks;
 
   /** The epoch in which this node decided to end the run without compensation. */
-  private long endsInTerm = NO_TERM;
+  private long expiringEpoch = NO_EPOCH;
 
-  private EngineRuntime.@Nullable Cancellable next;
+  private EngineRuntime.@Nullable Cancellable nextCheck;
 
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;
@@ -48,87 +48,87 @@ final class RunDeadline {
 
   /** Schedules the first check. Called when the replica starts or becomes active. */
   void watch() {
-    if (host.isActive() && !host.isOver()) {
-      unready = 0;
-      watch(info.origin().deadlineMs());
+    if (host.isActive() && !host.isClosed()) {
+      replayChecks = 0;
+      scheduleCheckAt(info.origin().deadlineMs());
     }
   }
 
-  private void watch(long untilMs) {
-    again(Math.clamp(untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs()));
+  private void scheduleCheckAt(long untilMs) {
+    scheduleCheckIn(Math.clamp(untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs()));
   }
 
-  private void again(long delayMs) {
-    long term = host.activeEpoch();
+  private void scheduleCheckIn(long delayMs) {
+    long scheduledEpoch = host.activeEpoch();
     cancel();
-    next = services.runtime().schedule(delayMs, () -> look(term));
+    nextCheck = services.runtime().schedule(delayMs, () -> check(scheduledEpoch));
   }
 
   /** Cancels the scheduled check, whose task would otherwise keep the replica in memory. */
   void cancel() {
-    if (next != null) {
-      next.cancel();
-      next = null;
+    if (nextCheck != null) {
+      nextCheck.cancel();
+      nextCheck = null;
     }
   }
 
   /** Whether a saga may be opened. It may not if the run is about to be ended, since it would not be compensated. */
   boolean allowsSaga() {
-    return endsInTerm != host.activeEpoch();
+    return expiringEpoch != host.activeEpoch();
   }
 
-  private void look(long term) {
+  private void check(long scheduledEpoch) {
     try (ShortLock _ = host.hold()) {
-      if (host.activeEpoch() == term && !host.isOver()) {
-        look();
+      if (host.activeEpoch() == scheduledEpoch && !host.isClosed()) {
+        check();
       }
     }
   }
 
-  private void look() {
+  private void check() {
     long nowMs = services.clock().nowMs();
     long deadlineMs = info.origin().deadlineMs();
     if (nowMs < deadlineMs) {
-      watch(deadlineMs);
+      scheduleCheckAt(deadlineMs);
       return;
     }
-    boolean last = info.format() == Format.FIRST || nowMs - deadlineMs >= UNDO_MS;
-    if (!last && host.isTimedOut()) {
-      watch(deadlineMs + UNDO_MS);
+    boolean skipCompensation = info.format() == Format.FIRST || nowMs - deadlineMs >= COMPENSATION_TIMEOUT_MS;
+    if (!skipCompensation && host.isTimedOut()) {
+      scheduleCheckAt(deadlineMs + COMPENSATION_TIMEOUT_MS);
       return;
     }
     // A blocked replica cannot tell whether a saga is open.
     Incarnation incarnation = host.incarnation();
-    if (!last && host.residency().isQueued()) {
-      again(AGAIN_MS);
+    if (!skipCompensation && host.residency().isQueued()) {
+      scheduleCheckIn(RETRY_MS);
       return;
     }
-    if (!last && (incarnation == null || !isAtEnd(incarnation))) {
-      again(services.backoffMs(unready++));
+    if (!skipCompensation && (incarnation == null || !isReplayComplete(incarnation))) {
+      scheduleCheckIn(services.backoffMs(replayChecks++));
       return;
     }
-    boolean undo = !last && incarnation != null && incarnation.openSagas() > 0;
+    boolean undo = !skipCompensation && incarnation != null && incarnation.openSagas() > 0;
     if (!undo) {
-      endsInTerm = host.activeEpoch();
+      expiringEpoch = host.activeEpoch();
     }
     // If the command is refused or lost, the next check proposes it again. Older releases do not support its epoch.
     long epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : 0;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
-    again(AGAIN_MS);
+    scheduleCheckIn(RETRY_MS);
   }
 
   /**
    * Whether all threads have replayed the journal. A thread that is running past its last entry may be about to fork
-   * branches that have journals of their own, so it counts only after {@link #MAX_UNREADY} checks.
+   * branches that have journals of their own, so it counts only after {@link #MAX_REPLAY_CHECKS} checks.
    */
-  private boolean isAtEnd(Incarnation incarnation) {
-    boolean computing = unready > MAX_UNREADY;
+  private boolean isReplayComplete(Incarnation incarnation) {
+    boolean computing = replayChecks > MAX_REPLAY_CHECKS;
     return incarnation.branches().stream()
         .allMatch(
             branch ->
                 branch.isFinished()
-                    || branch.journal().hasActed()
-                    || !branch.busy()
-                    || computing && branch.journal().hasPassedAll());
+                    || branch.journal().hasBeenActive()
+                    || !branch.isRunning()
+                    || computing && branch.journal().hasReplayedAll());
   }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * journals that are marked as guarded.
  */
 public final class RunHost {
-  private final ShortLock lock = ShortLock.first();
+  private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
   private final RunInfo info;
   private final RunCode code;
@@ -59,36 +59,36 @@ public final class RunHost {
   private @Nullable Incarnation current;
 
   /** A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for them. */
-  private @Nullable Incarnation leaving;
+  private @Nullable Incarnation draining;
 
   /** The number of consecutive rebuilds in this epoch without a checkpoint in between. */
   private int rebuilds;
 
   /** The run's signal counts and cancellation status. */
-  private volatile RunHead.Asks asks;
+  private volatile RunHead.Requests requests;
 
   /**
-   * Whether {@link #asks} counts all signals that the threads must see. At first it may not, because the batch that
+   * Whether {@link #requests} counts all signals that the threads must see. At first it may not, because the batch that
    * created the replica may contain more.
    */
-  private volatile boolean knowsSignals;
+  private volatile boolean signalCountCurrent;
 
   /** A lower bound for the sequence numbers in the inbox. */
   private volatile long firstSignal;
 
   /** Counts the events, other than journal entries, that a thread may be waiting for. Written under the lock. */
-  private volatile long changes;
+  private volatile long changeCount;
 
   /** Whether effects of the run had retained queue positions when this replica was created. */
-  private volatile boolean keptTurns;
+  private volatile boolean retainedQueuePositions;
 
   /** When this replica was created, on the monotonic clock. */
-  private final long beganNanos;
+  private final long createdNanos;
 
-  private boolean over;
+  private boolean closed;
 
   /** The problem reported while no live node can run the type; otherwise null. */
-  private @Nullable RunProblem unowned;
+  private @Nullable RunProblem noOwnerProblem;
 
   /** Whether an operator has told this node not to shadow the run. */
   private boolean skipped;
@@ -100,12 +100,12 @@ public final class RunHost {
     deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, this.info);
     blockage = watchdog.new Blockage(this.info);
     residency = new Residency(this, services, sleeping);
-    beganNanos = services.runtime().nanoTime();
+    createdNanos = services.runtime().nanoTime();
     this.head = head.main();
     revision = head.revision();
-    asks = head.asks();
-    keptTurns = !head.turns().isEmpty();
-    firstSignal = asks.pending() == 0 ? asks.signals() + 1 : 1;
+    requests = head.requests();
+    retainedQueuePositions = !head.parkedWaiters().isEmpty();
+    firstSignal = requests.pending() == 0 ? requests.signals() + 1 : 1;
     this.code = code;
     this.activeEpoch = activeEpoch;
     this.sleeping = sleeping;
@@ -113,13 +113,13 @@ public final class RunHost {
   }
 
   /** Whether the effects at the end of the journal may already have queue positions, which they must claim. */
-  public boolean hasKeptTurns() {
-    return keptTurns;
+  public boolean hasRetainedQueuePositions() {
+    return retainedQueuePositions;
   }
 
   /** The time since this replica was created, which is when the run started here or was woken. */
   public long ageMs() {
-    return TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - beganNanos);
+    return TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - createdNanos);
   }
 
   /** Acquires the run's lock. Closing the result releases it. */
@@ -128,13 +128,13 @@ public final class RunHost {
   }
 
   /** Called when a thread of the run starts to wait for an external event. */
-  void waits() {
-    sleeping.waits();
+  void onThreadIdle() {
+    sleeping.scheduleSweep();
   }
 
   /** Called when a thread of the run starts or resumes. */
-  void runs() {
-    watchdog.runs();
+  void onThreadRunning() {
+    watchdog.scheduleCheck();
   }
 
   public RunInfo info() {
@@ -160,11 +160,11 @@ public final class RunHost {
   // -------------------------------------------------------------------------- called by the apply thread
 
   /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
-  public void begin(RunMemory memory) {
+  public void start(RunMemory memory) {
     try (ShortLock _ = lock.hold()) {
       residency.open(memory);
-      String missing = code.missing();
-      lookForOwner();
+      String missing = code.missingCodeMessage();
+      updateNoOwnerProblem();
       if (missing != null && !code.mayBeMissing()) {
         block(RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missing));
       } else {
@@ -187,10 +187,10 @@ public final class RunHost {
    * Replays the journal for a version probe, which observes the code's calls. The threads stay at the end of the
    * journal: such a replica receives no notifications and never becomes active.
    */
-  public void rehearse() {
+  public void startProbe() {
     try (ShortLock _ = lock.hold()) {
-      if (code.missing() == null && services.crashGuard().admitsRehearsal(info.run())) {
-        current = new Incarnation(this, services, services.incarnations().incrementAndGet());
+      if (code.missingCodeMessage() == null && services.crashGuard().allowsVersionProbe(info.run())) {
+        current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
         current.start();
       }
     }
@@ -200,26 +200,26 @@ public final class RunHost {
    * Whether all threads have reached the end of the journal: null while some are still replaying, false if replay
    * failed.
    */
-  public @Nullable Boolean isThroughJournal() {
+  public @Nullable Boolean isReplayComplete() {
     try (ShortLock _ = lock.hold()) {
       if (current == null) {
         return false;
       }
-      return current.branches().stream().allMatch(branch -> branch.isFinished() || !branch.busy()) ? true : null;
+      return current.branches().stream().allMatch(branch -> branch.isFinished() || !branch.isRunning()) ? true : null;
     }
   }
 
   /** Reports the run as blocked while no live node can run its type, and clears the report once one can. */
-  private void lookForOwner() {
-    boolean nobody = Holder.NOBODY.equals(services.ownership().owners().holder(info.ownerSlot()));
-    if (nobody && !blockage.isBlocked() && !over) {
-      unowned =
+  private void updateNoOwnerProblem() {
+    boolean nobody = Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
+    if (nobody && !blockage.isBlocked() && !closed) {
+      noOwnerProblem =
           RunProblem.of(
-              RunProblem.Kind.BLOCKED_ON_VERSION, services.capabilities().nobodyFor(new TypeVersion(info.type(), info.version())));
-      blockage.block(unowned);
-    } else if (!nobody && unowned != null) {
-      boolean still = unowned.equals(blockage.problem());
-      unowned = null;
+              RunProblem.Kind.BLOCKED_ON_VERSION, services.capabilities().noCapableNodeMessage(new TypeVersion(info.type(), info.version())));
+      blockage.block(noOwnerProblem);
+    } else if (!nobody && noOwnerProblem != null) {
+      boolean still = noOwnerProblem.equals(blockage.problem());
+      noOwnerProblem = null;
       if (still) {
         blockage.clear();
         if (current == null) {
@@ -247,14 +247,14 @@ public final class RunHost {
   /**
    * Activates or deactivates the replica to match the current ownership of its slot. Any thread.
    *
-   * @param later whether the activation of an idle run may be deferred
+   * @param mayDefer whether the activation of an idle run may be deferred
    * @return false if the activation was deferred, and the caller must call again
    */
-  public boolean acts(boolean later) {
+  public boolean refreshOwnership(boolean mayDefer) {
     try (ShortLock _ = lock.hold()) {
       // Read under the lock, so that the last caller sees the latest epoch.
       long epoch = services.ownership().epoch(info.ownerSlot());
-      lookForOwner();
+      updateNoOwnerProblem();
       if (activeEpoch == epoch) {
         return true;
       }
@@ -262,7 +262,7 @@ public final class RunHost {
         deactivate();
       }
       if (epoch != Ownership.PASSIVE) {
-        if (later && current != null && current.isIdle()) {
+        if (mayDefer && current != null && current.isIdle()) {
           return false;
         }
         activate(epoch);
@@ -278,17 +278,17 @@ public final class RunHost {
   private void deactivate() {
     activeEpoch = Ownership.PASSIVE;
     residency.ownerChanged();
-    leaving = null;
+    draining = null;
     if (current == null) {
       spawn();
-    } else if (current.hasActed()) {
-      current.die("this node is no longer active");
+    } else if (current.hasBeenActive()) {
+      current.discard("this node is no longer active");
       spawn();
     }
   }
 
   /** Called when outcomes have been applied to a branch. */
-  public void advanced(BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
+  public void onOutcomesApplied(BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
       if (path.equals(BranchPath.MAIN)) {
@@ -296,39 +296,39 @@ public final class RunHost {
       }
       Branch branch = branch(path);
       if (branch != null) {
-        branch.journal().head(newHead);
+        branch.journal().advanceHead(newHead);
       } else if (current != null) {
-        current.advancedUnseen(path, newHead);
+        current.onUnknownBranchAdvanced(path, newHead);
       }
       long first = entries.getFirst().position();
-      if (current != null && current.isBy(by) || leaving != null && leaving.isBy(by)) {
+      if (current != null && current.hasAuthor(by) || draining != null && draining.hasAuthor(by)) {
         // The run has made progress, so reset the rebuild backoff.
         rebuilds = 0;
       }
-      if (current != null && current.isBy(by)) {
-        current.confirmed(branch, first, entries.getLast().position());
-        if (branch != null && branch.waitsForPlace()) {
+      if (current != null && current.hasAuthor(by)) {
+        current.onConfirmed(branch, first, entries.getLast().position());
+        if (branch != null && branch.isWaitingForPermit()) {
           // The run may be put to sleep from now on.
-          waits();
+          onThreadIdle();
           return;
         }
       } else {
-        if (branch != null && branch.journal().hasActed()) {
+        if (branch != null && branch.journal().hasBeenActive()) {
           discardAndRebuild("the journal holds what another thread has computed");
           branch = null;
         }
-        leavingApplied(by, path, first);
+        onDrainingProposalApplied(by, path, first);
         if (branch != null) {
           branch.journal().publish(entries);
         }
       }
-      waiting = branch == null || activeEpoch == Ownership.PASSIVE && branch.lags() ? null : branch.takeParked();
+      waiting = branch == null || activeEpoch == Ownership.PASSIVE && branch.deferWakeup() ? null : branch.takeParked();
     }
     wake(waiting);
   }
 
   /** Called when an intent has been applied. */
-  public void intentHeld(BranchPath path, Author by, long position) {
+  public void onIntentApplied(BranchPath path, Author by, long position) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
       if (path.equals(BranchPath.MAIN)) {
@@ -336,14 +336,14 @@ public final class RunHost {
       }
       Branch branch = branch(path);
       if (branch != null) {
-        branch.journal().head(branch.journal().head().withIntent(by, position));
+        branch.journal().advanceHead(branch.journal().head().withIntent(by, position));
       } else if (current != null) {
-        current.intentHeldUnseen(path, by, position);
+        current.onUnknownBranchIntent(path, by, position);
       }
-      if (current == null || !current.isBy(by)) {
-        leavingApplied(by, path, position);
+      if (current == null || !current.hasAuthor(by)) {
+        onDrainingProposalApplied(by, path, position);
       } else if (branch != null) {
-        branch.intentHeld(position);
+        branch.onIntentApplied(position);
       }
       waiting = branch == null ? null : branch.takeParked();
     }
@@ -362,16 +362,16 @@ public final class RunHost {
   }
 
   /** Called when a signal, a cancellation or another event that a thread may be waiting for has been applied. */
-  public void changed(RunHead.Asks changed) {
+  public void onRequestsChanged(RunHead.Requests changed) {
     try (ShortLock _ = lock.hold()) {
-      boolean cancelled = asks.cancelReason() == null && changed.cancelReason() != null;
+      boolean cancelled = requests.cancelReason() == null && changed.cancelReason() != null;
       // Keep this order: a thread that sees the new change count without the lock must also see the change.
-      asked(changed);
-      somethingChanged();
+      setRequests(changed);
+      countChange();
       residency.resume();
       if (current != null) {
         if (cancelled) {
-          current.cancelRequested();
+          current.onCancelRequested();
         } else {
           current.wakeUp();
         }
@@ -379,16 +379,16 @@ public final class RunHost {
     }
   }
 
-  private void asked(RunHead.Asks changed) {
-    asks = changed;
+  private void setRequests(RunHead.Requests changed) {
+    requests = changed;
   }
 
   /** Called when an effect in flight has reported progress. */
-  public void reported(BranchPath path, long atMs) {
+  public void onProgressReported(BranchPath path, long atMs) {
     try (ShortLock _ = lock.hold()) {
       Branch branch = branch(path);
       if (branch != null) {
-        branch.reported(atMs);
+        branch.onProgressReported(atMs);
       }
     }
   }
@@ -396,24 +396,24 @@ public final class RunHost {
   /**
    * Called when a child has ended. Wakes only its waiters, since thousands of branches may each await their own child.
    */
-  public void childOver(String child) {
+  public void onChildEnded(String child) {
     try (ShortLock _ = lock.hold()) {
-      somethingChanged();
+      countChange();
       residency.resume();
       if (current != null) {
-        current.childOver(child);
+        current.onChildEnded(child);
       }
     }
   }
 
   /** Called when the applier has rejected a proposal. */
-  public void rejected(BranchPath path, Author by, long position, String reason) {
+  public void onProposalRejected(BranchPath path, Author by, long position, String reason) {
     try (ShortLock _ = lock.hold()) {
-      if (current != null && current.isBy(by)) {
-        current.applied(path, position);
+      if (current != null && current.hasAuthor(by)) {
+        current.onProposalApplied(path, position);
         discardAndRebuild("a proposal was rejected (" + reason + ")");
       } else {
-        leavingApplied(by, path, position);
+        onDrainingProposalApplied(by, path, position);
       }
     }
   }
@@ -422,16 +422,16 @@ public final class RunHost {
    * Called when the run has finished. A lagging shadow may continue its replay, to verify that it reaches the same
    * end. An active replica is discarded, because its threads would execute past the end.
    */
-  public void ended() {
+  public void onRunEnded() {
     try (ShortLock _ = lock.hold()) {
-      end();
-      if (current != null && (isActive() || current.hasActed())) {
-        dismiss("the run is over");
+      markClosed();
+      if (current != null && (isActive() || current.hasBeenActive())) {
+        discardIncarnation("the run is over");
       }
-      dismissIfThrough();
+      discardIfEndedAndCaughtUp();
       if (current != null) {
         // The watchdog no longer sees this run, so a shadow that loops would otherwise go unreported.
-        current.branches().forEach(Branch::expectEnd);
+        current.branches().forEach(Branch::expectThreadExit);
       }
     }
   }
@@ -440,15 +440,15 @@ public final class RunHost {
    * Discards the shadow of a finished run once it has replayed the journal. If the run was ended externally, its
    * threads would otherwise wait at the end of the journal forever. Requires the lock.
    */
-  void dismissIfThrough() {
-    if (over && current != null && current.isThrough()) {
-      dismiss("the run is over");
+  void discardIfEndedAndCaughtUp() {
+    if (closed && current != null && current.isCaughtUp()) {
+      discardIncarnation("the run is over");
     }
   }
 
-  private void end() {
-    over = true;
-    leaving = null;
+  private void markClosed() {
+    closed = true;
+    draining = null;
     blockage.end();
     residency.close();
     if (deadline != null) {
@@ -457,9 +457,9 @@ public final class RunHost {
   }
 
   /** Discards the current incarnation without a successor, and releases its memory. Requires the lock. */
-  void dismiss(String why) {
+  void discardIncarnation(String why) {
     if (current != null) {
-      current.die(why);
+      current.discard(why);
       current = null;
     }
     residency.release();
@@ -471,22 +471,22 @@ public final class RunHost {
    * @return whether the replica can be dropped. It cannot while it has a problem to report, or if its threads have
    *     continued in the meantime; their proposals will then wake the run or be refused
    */
-  public boolean rested() {
+  public boolean tryCloseForSleep() {
     try (ShortLock _ = lock.hold()) {
-      if (blockage.isBlocked() || leaving != null || current != null && current.hasActed() && !current.allConfirmed()) {
+      if (blockage.isBlocked() || draining != null || current != null && current.hasBeenActive() && !current.allConfirmed()) {
         return false;
       }
-      end();
-      dismiss("the run sleeps");
+      markClosed();
+      discardIncarnation("the run sleeps");
       return true;
     }
   }
 
   /** Sets the run's revision after a change has been applied. */
-  public void revision(long changed) {
+  public void setRevision(long changed) {
     try (ShortLock _ = lock.hold()) {
       revision = changed;
-      knowsSignals = true;
+      signalCountCurrent = true;
     }
   }
 
@@ -496,27 +496,27 @@ public final class RunHost {
   }
 
   /** Called when the state has been replaced by a snapshot, in which the run's head is {@code newHead}. */
-  public void restored(RunHead newHead) {
+  public void onSnapshotRestored(RunHead newHead) {
     try (ShortLock _ = lock.hold()) {
       head = newHead.main();
       revision = newHead.revision();
-      keptTurns = !newHead.turns().isEmpty();
-      asked(newHead.asks());
-      somethingChanged();
-      if (current != null && current.hasActed()) {
+      retainedQueuePositions = !newHead.parkedWaiters().isEmpty();
+      setRequests(newHead.requests());
+      countChange();
+      if (current != null && current.hasBeenActive()) {
         discardAndRebuild("the state was replaced by a snapshot");
       } else if (current != null) {
-        current.restored();
+        current.onSnapshotRestored();
       }
       residency.resume();
     }
   }
 
   /** Closes the replica of a finished or deleted run without replaying the rest of its journal. */
-  public void removed() {
+  public void closeAndDiscard() {
     try (ShortLock _ = lock.hold()) {
-      end();
-      dismiss("the run is over");
+      markClosed();
+      discardIncarnation("the run is over");
     }
   }
 
@@ -527,8 +527,8 @@ public final class RunHost {
    */
   public void stop(boolean abandon) {
     try (ShortLock _ = lock.hold()) {
-      over = true;
-      leaving = null;
+      closed = true;
+      draining = null;
       residency.close();
       if (current != null) {
         current.stop(abandon);
@@ -541,8 +541,8 @@ public final class RunHost {
 
   /** Counts an event that a thread may be waiting for. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
-  void somethingChanged() {
-    changes++;
+  void countChange() {
+    changeCount++;
   }
 
   /** The applied head of a branch whose thread is about to start. */
@@ -569,15 +569,15 @@ public final class RunHost {
     if (dead == null) {
       return;
     }
-    dead.die(reason);
+    dead.discard(reason);
     current = null;
-    if (over) {
+    if (closed) {
       return;
     }
     if (activeEpoch == Ownership.PASSIVE) {
       spawn();
     } else {
-      leaving = dead;
+      draining = dead;
       rebuildIfResolved();
     }
   }
@@ -588,16 +588,16 @@ public final class RunHost {
    * are still being appended.
    */
   private void rebuildIfResolved() {
-    Incarnation dead = leaving;
-    if (dead != null && dead.resolved()) {
+    Incarnation dead = draining;
+    if (dead != null && dead.isResolved()) {
       services.runtime().schedule(services.backoffMs(rebuilds++), () -> rebuild(dead));
     }
   }
 
   private void rebuild(Incarnation dead) {
     try (ShortLock _ = lock.hold()) {
-      if (leaving == dead) {
-        leaving = null;
+      if (draining == dead) {
+        draining = null;
         spawn();
       }
     }
@@ -606,36 +606,36 @@ public final class RunHost {
   /**
    * Called when a proposal of another incarnation than the current one has been applied, whether accepted or rejected.
    */
-  private void leavingApplied(Author by, BranchPath path, long position) {
-    if (leaving != null && leaving.isBy(by)) {
-      leaving.applied(path, position);
+  private void onDrainingProposalApplied(Author by, BranchPath path, long position) {
+    if (draining != null && draining.hasAuthor(by)) {
+      draining.onProposalApplied(path, position);
       rebuildIfResolved();
     }
   }
 
   /** Called when a proposal of a discarded incarnation has been refused. */
-  void refused(Incarnation dead) {
-    if (leaving == dead) {
+  void onDrainingProposalRefused(Incarnation dead) {
+    if (draining == dead) {
       rebuildIfResolved();
     }
   }
 
   /** Discards the incarnation and reports this replica as blocked. Other runs and other nodes are not affected. */
-  public void block(RunProblem what) {
-    dismiss("this replica is blocked");
-    blockage.block(what);
+  public void block(RunProblem problem) {
+    discardIncarnation("this replica is blocked");
+    blockage.block(problem);
   }
 
   /** Whether the replica is blocked and its run is still open. */
-  boolean isWaitingForKey() {
+  boolean isBlockedAndOpen() {
     try (ShortLock _ = lock.hold()) {
-      return !over && blockage.isBlocked();
+      return !closed && blockage.isBlocked();
     }
   }
 
   /** Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node has stopped. */
-  public boolean isOver() {
-    return over;
+  public boolean isClosed() {
+    return closed;
   }
 
   boolean isCurrent(Incarnation incarnation) {
@@ -644,7 +644,7 @@ public final class RunHost {
 
   /** Builds an incarnation if the run has none, immediately or when memory is available. Requires the lock. */
   void load() {
-    if (current == null && leaving == null) {
+    if (current == null && draining == null) {
       spawn();
     }
   }
@@ -659,13 +659,13 @@ public final class RunHost {
   }
 
   private void spawn() {
-    blockage.stuck(null);
-    boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missing() != null || code.standby() == Standby.COLD);
+    blockage.updateStuck(null);
+    boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missingCodeMessage() != null || code.standby() == Standby.COLD);
     current = null;
-    if (over || blockage.isBlocked() || cold || !services.crashGuard().admits(this)) {
+    if (closed || blockage.isBlocked() || cold || !services.crashGuard().tryAdmit(this)) {
       residency.release();
     } else if (residency.reserve()) {
-      current = new Incarnation(this, services, services.incarnations().incrementAndGet());
+      current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
       current.start();
     }
   }
@@ -673,8 +673,8 @@ public final class RunHost {
   // ------------------------------------------------------------------------------------------- any thread
 
   /** A counter of the events, other than journal entries, that a thread may be waiting for. */
-  public long changes() {
-    return changes;
+  public long changeCount() {
+    return changeCount;
   }
 
   /**
@@ -682,16 +682,16 @@ public final class RunHost {
    * side effect and wait, so it reads only the sequence numbers that were sent and are not known to be consumed. That
    * range is usually empty.
    */
-  public @Nullable InboxEntry signal(Predicate<InboxEntry> wanted) {
-    if (!knowsSignals) {
-      return storedSignal(wanted);
+  public @Nullable InboxEntry findSignal(Predicate<InboxEntry> wanted) {
+    if (!signalCountCurrent) {
+      return findStoredSignal(wanted);
     }
-    long last = asks.signals();
+    long last = requests.signals();
     long[] first = {last + 1};
     InboxEntry found =
         services
             .reader()
-            .signal(
+            .findSignal(
                 info,
                 firstSignal,
                 last,
@@ -703,19 +703,19 @@ public final class RunHost {
     return found;
   }
 
-  /** Like {@link #signal}, but also finds stored signals that this replica has not been notified of yet. */
-  public @Nullable InboxEntry storedSignal(Predicate<InboxEntry> wanted) {
-    return services.reader().signal(info, firstSignal, Long.MAX_VALUE, wanted);
+  /** Like {@link #findSignal}, but also finds stored signals that this replica has not been notified of yet. */
+  public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> wanted) {
+    return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, wanted);
   }
 
   /** Why the run was cancelled, or null. */
   @Nullable String cancelReason() {
-    return asks.cancelReason();
+    return requests.cancelReason();
   }
 
   /** Whether the run has timed out and continues only to compensate its sagas. */
   boolean isTimedOut() {
-    return asks.timedOut();
+    return requests.timedOut();
   }
 
   /** The problem, if any, that blocks this replica. Requires the lock. */
@@ -726,31 +726,31 @@ public final class RunHost {
   /**
    * Retries or skips a blocked replica, usually at an operator's request.
    *
-   * @param again true to rebuild it from the journal; false to stop shadowing the run until this node becomes its
+   * @param retry true to rebuild it from the journal; false to stop shadowing the run until this node becomes its
    *     owner
    * @return false if the replica is not blocked, is closed, or lacks its code
    */
-  public boolean decide(boolean again) {
+  public boolean unblock(boolean retry) {
     try (ShortLock _ = lock.hold()) {
-      if (!blockage.isBlocked() || over || code.missing() != null) {
+      if (!blockage.isBlocked() || closed || code.missingCodeMessage() != null) {
         return false;
       }
       blockage.clear();
-      skipped = !again;
+      skipped = !retry;
       spawn();
       return true;
     }
   }
 
   /** Whether an effect would be lost or repeated if another process took over the run now. */
-  public boolean hasEffectUnderWay() {
+  public boolean hasEffectInFlight() {
     try (ShortLock _ = lock.hold()) {
-      return current != null && current.hasEffectUnderWay();
+      return current != null && current.hasEffectInFlight();
     }
   }
 
   /** Wakes the run's threads once effects that were held back may start again. */
-  public void released() {
+  public void onEffectsReleased() {
     try (ShortLock _ = lock.hold()) {
       if (current != null) {
         current.wakeUp();
@@ -759,9 +759,9 @@ public final class RunHost {
   }
 
   /** Whether an at-most-once effect is running here, or its outcome is still in flight. */
-  public boolean owesOutcome() {
+  public boolean hasAtMostOnceInFlight() {
     try (ShortLock _ = lock.hold()) {
-      return current != null && current.owesOutcome();
+      return current != null && current.hasAtMostOnceInFlight();
     }
   }
 }

@@ -135,7 +135,7 @@ public final class RunMemory {
             type.queue.addFirst(this);
           }
         }
-        if (!isShort()) {
+        if (!isMemoryShort()) {
           return reserved;
         }
       }
@@ -353,7 +353,7 @@ public final class RunMemory {
     return ofType == 0 || loadedBytes + account.bytes <= capacityBytes() - (ofType < reserveBytes() ? 0 : reserveBytes());
   }
 
-  private boolean isShort() {
+  private boolean isMemoryShort() {
     return queuedRuns > 0 || loadedBytes > capacityBytes();
   }
 
@@ -363,7 +363,7 @@ public final class RunMemory {
 
   /** How much has to be evicted to get below the low-water mark, and for the first queued run of each type to fit. */
   private long shortageBytes() {
-    if (!isShort()) {
+    if (!isMemoryShort()) {
       return 0;
     }
     long targetBytes = lowWaterBytes();
@@ -402,7 +402,7 @@ public final class RunMemory {
     admitted.forEach(account -> account.residency.load());
     boolean isShort;
     try (ShortLock _ = lock.hold()) {
-      isShort = isShort();
+      isShort = isMemoryShort();
     }
     if (!admitted.isEmpty()) {
       schedulePass();

@@ -9,9 +9,9 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
-import io.raftoral.workflow.engine.lifecycle.Rehearsals;
-import io.raftoral.workflow.engine.limiter.Lingering;
-import io.raftoral.workflow.engine.limiter.Places;
+import io.raftoral.workflow.engine.lifecycle.VersionProbe;
+import io.raftoral.workflow.engine.limiter.LingerBuffer;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -31,10 +31,10 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The services that the replicas of all runs on a node share.
  *
- * @param incarnations numbers the incarnations on this node. Numbers must be unique within an epoch, even for a run
+ * @param incarnationCounter numbers the incarnations on this node. Numbers must be unique within an epoch, even for a run
  *     whose replica is dropped and created again
  * @param clusterId distinguishes this cluster from others with the same name; empty until it is assigned
- * @param changes is notified of the change IDs that workflow code reaches
+ * @param changeListener is notified of the change IDs that workflow code reaches
  * @param crashGuard decides whether a run's code may execute
  */
 public record RunServices(
@@ -42,18 +42,18 @@ public record RunServices(
     EngineRuntime runtime,
     Proposer proposer,
     Ownership ownership,
-    EffectGuard lease,
-    Places places,
-    Laggards laggards,
-    Lingering lingering,
-    LatencyRecorder.All latencies,
+    EffectGuard effectGuard,
+    EffectPermits permits,
+    ShadowWakeups shadowWakeups,
+    LingerBuffer lingerBuffer,
+    LatencyRecorder.Composite latencies,
     StateReader reader,
     NodeListener listener,
     GroupClock clock,
     ClusterCapabilities capabilities,
-    AtomicLong incarnations,
+    AtomicLong incarnationCounter,
     AtomicReference<String> clusterId,
-    Rehearsals.ChangeListener changes,
+    VersionProbe.ChangeListener changeListener,
     CrashGuard crashGuard) {
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
@@ -61,20 +61,20 @@ public record RunServices(
   private static final String REDACTED = "a secret value";
 
   /** Returns a copy for a version probe, which notifies the given listener and no other. */
-  public RunServices with(Rehearsals.ChangeListener only) {
+  public RunServices withOnlyListener(VersionProbe.ChangeListener changeListener) {
     return new RunServices(
-        config, runtime, proposer, ownership, lease, places, laggards, lingering, latencies, reader, NodeListener.NONE, clock, capabilities, incarnations, clusterId, only,
+        config, runtime, proposer, ownership, effectGuard, permits, shadowWakeups, lingerBuffer, latencies, reader, NodeListener.NONE, clock, capabilities, incarnationCounter, clusterId, changeListener,
         crashGuard);
   }
 
   /** Seals an outcome for the journal, if the cluster's format allows it: older releases cannot read sealed values. */
-  Outcome sealed(Outcome outcome) {
+  Outcome seal(Outcome outcome) {
     Envelopes envelopes = config.envelopes();
     return envelopes.areSecret() && capabilities.format() >= Format.THIRD ? SealedOutcomes.seal(envelopes, outcome) : outcome;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
-  public byte[] sealed(byte[] json) {
+  public byte[] seal(byte[] json) {
     return capabilities.format() >= Format.THIRD ? config.envelopes().seal(json) : json;
   }
 
@@ -82,7 +82,7 @@ public record RunServices(
    * Encrypts or redacts a diagnostic string if payloads are encrypted, so that it can be shown to users without the
    * key. Users with the key can decrypt an encrypted one.
    */
-  public String secret(String text) {
+  public String sealOrRedact(String text) {
     Envelopes envelopes = config.envelopes();
     try {
       return !envelopes.areSecret() ? text : envelopes.seal() ? envelopes.seal(text) : REDACTED;
@@ -92,23 +92,23 @@ public record RunServices(
     }
   }
 
-  /** Logs a failure that occurred on this node; see {@link WorkflowLog#failed}. */
-  public void failed(String what, Result.Failure failure) {
-    WorkflowLog.failed(what, discreet(failure));
+  /** Logs a failure that occurred on this node; see {@link WorkflowLog#logFailure}. */
+  public void logFailure(String what, Result.Failure failure) {
+    WorkflowLog.logFailure(what, redact(failure));
   }
 
   /** Redacts a failure for logging if payloads are encrypted. */
-  public Result.Failure discreet(Result.Failure failure) {
+  public Result.Failure redact(Result.Failure failure) {
     return config.envelopes().areSecret() ? SealedResults.discreet(failure) : failure;
   }
 
-  /** Logs the rejection of a client's request; see {@link WorkflowLog#refused}. */
-  public void refused(String what, Result.Failure failure) {
-    WorkflowLog.refused(what, discreet(failure));
+  /** Logs the rejection of a client's request; see {@link WorkflowLog#logRejection}. */
+  public void logRejection(String what, Result.Failure failure) {
+    WorkflowLog.logRejection(what, redact(failure));
   }
 
   /** Redacts an application exception for logging if payloads are encrypted. */
-  public Throwable discreet(Throwable thrown) {
+  public Throwable redact(Throwable thrown) {
     return config.envelopes().areSecret() ? DiscreetException.of(thrown) : thrown;
   }
 

@@ -23,9 +23,9 @@ final class SealedOutcomes {
   static Outcome seal(Envelopes envelopes, Outcome outcome) {
     return switch (outcome) {
       case Outcome.Received received ->
-          new Outcome.Received(new Reencryption(envelopes).signal(received.entry()), envelopes.seal(received.unreadable()));
+          new Outcome.Received(new Reencryption(envelopes).signal(received.entry()), envelopes.seal(received.decodeError()));
       case Outcome.ChildEnded child -> new Outcome.ChildEnded(child.workflowId(), new Reencryption(envelopes).result(child.result()), child.status());
-      default -> changed(outcome, result -> SealedResults.seal(envelopes, result), envelopes::sealInput, envelopes::seal);
+      default -> mapValues(outcome, result -> SealedResults.seal(envelopes, result), envelopes::sealInput, envelopes::seal);
     };
   }
 
@@ -40,7 +40,7 @@ final class SealedOutcomes {
       return outcome;
     }
     UnaryOperator<byte[]> value = stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
-    return changed(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
+    return mapValues(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
   }
 
   /** The fast path for most outcomes on every shadow: an assignment or effect with nothing to decrypt. */
@@ -57,7 +57,7 @@ final class SealedOutcomes {
   }
 
   @SuppressWarnings("ReferenceEquality") // what did not change is not copied
-  private static Outcome changed(
+  private static Outcome mapValues(
       Outcome outcome, UnaryOperator<Result> results, UnaryOperator<byte[]> inputs, UnaryOperator<byte[]> plain) {
     return switch (outcome) {
       case Outcome.Assigned a -> {
@@ -80,7 +80,7 @@ final class SealedOutcomes {
         Result result = results.apply(e.result());
         yield result == e.result()
             ? e
-            : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.handsOnChildren(), e.counts(), e.reencrypted());
+            : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.transfersChildren(), e.counts(), e.reencrypted());
       }
       case Outcome.Answered a -> {
         Result result = results.apply(a.result());

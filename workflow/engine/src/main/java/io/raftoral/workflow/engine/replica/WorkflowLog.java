@@ -26,7 +26,7 @@ public final class WorkflowLog {
   private static final Logger FAILURES = QueuedLog.of("io.raftoral.workflow.failures");
 
   /** Exceptions that wrap a failure that was already logged where it occurred: in an effect or a child. */
-  private static final Set<String> LOGGED =
+  private static final Set<String> ALREADY_LOGGED_TYPES =
       Set.of(SideEffectFailedException.class.getName(), WorkflowFailedException.class.getName());
 
   private WorkflowLog() {}
@@ -53,34 +53,34 @@ public final class WorkflowLog {
   }
 
   /** Logs a failure. Only the active node calls this, so each failure is logged once per cluster. */
-  public static void failed(String what, Result.Failure failure) {
-    FAILURES.warn("{} failed: {}", what, failure.trace(LOGGED));
+  public static void logFailure(String what, Result.Failure failure) {
+    FAILURES.warn("{} failed: {}", what, failure.trace(ALREADY_LOGGED_TYPES));
   }
 
   /** Logs the rejection of a client's request, at INFO level because it may be expected. */
-  static void refused(String what, Result.Failure failure) {
-    FAILURES.info("{} was refused or has failed: {}", what, failure.trace(LOGGED));
+  static void logRejection(String what, Result.Failure failure) {
+    FAILURES.info("{} was refused or has failed: {}", what, failure.trace(ALREADY_LOGGED_TYPES));
   }
 
   /**
    * Identifies the current thread's run in SLF4J's MDC, so that the log lines of the application and its libraries
    * include it. It is set when a thread starts and around effects, never per checkpoint.
    *
-   * @param before the previous MDC contents, or null if there were none
+   * @param previous the previous MDC contents, or null if there were none
    */
-  public record Context(@Nullable Map<String, String> before) implements AutoCloseable {
+  public record MdcScope(@Nullable Map<String, String> previous) implements AutoCloseable {
 
     /** Adds the run's ID and type to the MDC. */
-    public static Context of(RunInfo info) {
-      Context outer = new Context(MDC.getCopyOfContextMap());
+    public static MdcScope open(RunInfo info) {
+      MdcScope outer = new MdcScope(MDC.getCopyOfContextMap());
       MDC.put("workflowId", info.workflowId());
       MDC.put("workflowType", info.type());
       return outer;
     }
 
     /** Adds the run, the effect and the attempt number to the MDC. */
-    public static Context of(RunInfo info, String effect, int attempt) {
-      Context outer = of(info);
+    public static MdcScope open(RunInfo info, String effect, int attempt) {
+      MdcScope outer = open(info);
       MDC.put("effect", effect);
       MDC.put("attempt", Integer.toString(attempt));
       return outer;
@@ -89,10 +89,10 @@ public final class WorkflowLog {
     /** Restores the previous MDC contents, dropping all entries added since, including the application's. */
     @Override
     public void close() {
-      if (before == null) {
+      if (previous == null) {
         MDC.clear();
       } else {
-        MDC.setContextMap(before);
+        MDC.setContextMap(previous);
       }
     }
   }

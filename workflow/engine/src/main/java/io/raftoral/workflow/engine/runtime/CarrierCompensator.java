@@ -19,20 +19,20 @@ import org.slf4j.Logger;
 /**
  * Keeps virtual threads running while application code holds their carriers. The JVM has one carrier per processor, and a virtual
  * thread keeps its carrier while it computes, reads a file or runs native code: on two processors, two such threads stop all others.
- * This class raises the scheduler's parallelism by one for each carrier that is held for long. {@link CarrierNeed} decides when.
+ * This class raises the scheduler's parallelism by one for each carrier that is held for long. {@link CarrierDemand} decides when.
  *
- * <p>Side effects register through {@link #lend}. All other code, whether a workflow's or the host application's, is found by sampling
+ * <p>Side effects register through {@link #runCompensated}. All other code, whether a workflow's or the host application's, is found by sampling
  * the carriers when a probe thread is late, so it pays nothing. At most one probe thread exists at a time.
  *
  * <p>Carriers belong to the process, so there is one instance. Thread-safe.
  */
 final class CarrierCompensator {
-  static final CarrierCompensator OF_PROCESS = new CarrierCompensator();
+  static final CarrierCompensator INSTANCE = new CarrierCompensator();
 
   private static final Logger LOG = QueuedLog.of(CarrierCompensator.class);
   private static final long IDLE_SECONDS = 10;
 
-  private final Set<EffectGuest> effects = ConcurrentHashMap.newKeySet();
+  private final Set<EffectThread> effects = ConcurrentHashMap.newKeySet();
   private final Map<Long, Thread> runaways = new ConcurrentHashMap<>();
   private final AtomicInteger openRuntimes = new AtomicInteger();
   private final AtomicBoolean watching = new AtomicBoolean();
@@ -46,23 +46,23 @@ final class CarrierCompensator {
 
   // Confined to the watch thread.
   private @Nullable VirtualThreadSchedulerMXBean scheduler;
-  private final CarrierNeed need = new CarrierNeed();
+  private final CarrierDemand demand = new CarrierDemand();
   private final StarvationDetector detector = new StarvationDetector();
-  private Map<Carriers.Mount, CarrierNeed.Guest> mounted = Map.of();
-  private int more;
+  private Map<Carriers.Mount, CarrierDemand.SampledThread> mounted = Map.of();
+  private int extraCarriers;
 
   /** A virtual thread that has held its carrier for long. */
   record CarrierHolder(String threadName, boolean runsEffect) {}
 
-  private static final class EffectGuest extends CarrierNeed.Guest {
+  private static final class EffectThread extends CarrierDemand.SampledThread {
     private final Thread thread = Thread.currentThread();
 
-    EffectGuest() {
+    EffectThread() {
       super(System.nanoTime());
     }
 
-    void look() {
-      runs = thread.getState() == Thread.State.RUNNABLE;
+    void refreshState() {
+      isRunnable = thread.getState() == Thread.State.RUNNABLE;
       isInterrupted = thread.isInterrupted();
     }
   }
@@ -83,18 +83,18 @@ final class CarrierCompensator {
   }
 
   /** Runs a side effect, which may hold the carrier of the calling thread. */
-  void lend(Runnable body) {
+  void runCompensated(Runnable body) {
     if (!Thread.currentThread().isVirtual()) {
       body.run();
       return;
     }
-    EffectGuest guest = new EffectGuest();
-    effects.add(guest);
+    EffectThread sampledThread = new EffectThread();
+    effects.add(sampledThread);
     startWatching();
     try {
       body.run();
     } finally {
-      effects.remove(guest);
+      effects.remove(sampledThread);
     }
   }
 
@@ -112,15 +112,15 @@ final class CarrierCompensator {
 
   private void startWatching() {
     if (!watching.get() && watching.compareAndSet(false, true)) {
-      again();
+      scheduleSample();
     }
   }
 
-  private void again() {
-    var _ = watch.schedule(this::look, CarrierNeed.HELD_NANOS, TimeUnit.NANOSECONDS);
+  private void scheduleSample() {
+    var _ = watch.schedule(this::sampleAndReschedule, CarrierDemand.HELD_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  private void look() {
+  private void sampleAndReschedule() {
     try {
       sample();
     } catch (RuntimeException | LinkageError unable) {
@@ -131,13 +131,13 @@ final class CarrierCompensator {
     } catch (InterruptedException | OutOfMemoryError e) {
       LOG.debug("Could not sample the carrier threads; trying again", e);
     }
-    if (isIdle() && more == 0 && starvedBy == null) {
+    if (isIdle() && extraCarriers == 0 && starvedBy == null) {
       watching.set(false);
       if (isIdle() || !watching.compareAndSet(false, true)) {
         return;
       }
     }
-    again();
+    scheduleSample();
   }
 
   private boolean isIdle() {
@@ -147,14 +147,14 @@ final class CarrierCompensator {
   private void sample() throws InterruptedException {
     long nowNanos = System.nanoTime();
     runaways.values().removeIf(thread -> !thread.isAlive());
-    List<EffectGuest> old = effects.stream().filter(guest -> nowNanos - guest.sinceNanos >= CarrierNeed.HELD_NANOS).toList();
-    old.forEach(EffectGuest::look);
+    List<EffectThread> old = effects.stream().filter(sampledThread -> nowNanos - sampledThread.sinceNanos >= CarrierDemand.HELD_NANOS).toList();
+    old.forEach(EffectThread::refreshState);
     boolean free = probeRan;
-    if (more > 0 || !free || old.stream().anyMatch(guest -> guest.runs)) {
+    if (extraCarriers > 0 || !free || old.stream().anyMatch(sampledThread -> sampledThread.isRunnable)) {
       compensate(old, free, nowNanos);
     } else {
       mounted = Map.of();
-      report(true, false, List.of());
+      updateStarvation(true, false, List.of());
     }
     if (free) {
       Thread probe = Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
@@ -163,42 +163,42 @@ final class CarrierCompensator {
     }
   }
 
-  private void compensate(List<EffectGuest> oldEffects, boolean free, long nowNanos) throws InterruptedException {
+  private void compensate(List<EffectThread> oldEffects, boolean free, long nowNanos) throws InterruptedException {
     Carriers carriers = new Carriers();
     Map<Long, Carriers.Mount> mounts = carriers.mounts();
-    Map<Long, EffectGuest> effectsByThread = new HashMap<>();
+    Map<Long, EffectThread> effectsByThread = new HashMap<>();
     oldEffects.forEach(effect -> effectsByThread.put(effect.thread.threadId(), effect));
 
     // Threads that are known to hold a carrier come first, so they are compensated before effects that may only wait for one.
-    List<CarrierNeed.Guest> guests = new ArrayList<>();
+    List<CarrierDemand.SampledThread> sampledThreads = new ArrayList<>();
     List<CarrierHolder> holders = new ArrayList<>();
-    Map<Carriers.Mount, CarrierNeed.Guest> before = mounted;
+    Map<Carriers.Mount, CarrierDemand.SampledThread> before = mounted;
     mounted = new HashMap<>();
     for (Carriers.Mount mount : mounts.values()) {
-      CarrierNeed.Guest sampled = before.get(mount);
-      mounted.put(mount, sampled == null ? new CarrierNeed.Guest(nowNanos) : sampled);
+      CarrierDemand.SampledThread sampled = before.get(mount);
+      mounted.put(mount, sampled == null ? new CarrierDemand.SampledThread(nowNanos) : sampled);
       if (sampled != null) {
-        sampled.runs = true;
-        EffectGuest effect = effectsByThread.remove(mount.threadId());
-        CarrierNeed.Guest guest = effect == null ? sampled : effect;
-        guest.isRunaway = runaways.containsKey(mount.threadId());
-        guests.add(guest);
-        if (!guest.isRunaway) {
+        sampled.isRunnable = true;
+        EffectThread effect = effectsByThread.remove(mount.threadId());
+        CarrierDemand.SampledThread sampledThread = effect == null ? sampled : effect;
+        sampledThread.isRunaway = runaways.containsKey(mount.threadId());
+        sampledThreads.add(sampledThread);
+        if (!sampledThread.isRunaway) {
           holders.add(new CarrierHolder(mount.threadName(), effect != null));
         }
       }
     }
-    int usual = scheduler().getParallelism() - more;
-    report(free, guests.size() == mounts.size() && guests.size() >= usual, holders);
+    int baseParallelism = scheduler().getParallelism() - extraCarriers;
+    updateStarvation(free, sampledThreads.size() == mounts.size() && sampledThreads.size() >= baseParallelism, holders);
 
-    guests.addAll(effectsByThread.values());
-    have(usual, need.look(guests, carriers.cpuNanos(), usual, free, nowNanos));
-    if (more > 0 && !free) {
+    sampledThreads.addAll(effectsByThread.values());
+    setExtraCarriers(baseParallelism, demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, free, nowNanos));
+    if (extraCarriers > 0 && !free) {
       carriers.activateSpare(() -> !probeRan);
     }
   }
 
-  private void report(boolean free, boolean allHeld, List<CarrierHolder> holders) {
+  private void updateStarvation(boolean free, boolean allHeld, List<CarrierHolder> holders) {
     if (!detector.sample(free, allHeld)) {
       starvedBy = null;
     } else if (!free && allHeld) {
@@ -215,11 +215,11 @@ final class CarrierCompensator {
     return known;
   }
 
-  private void have(int usual, int wanted) {
-    if (wanted != more) {
-      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(usual, Carriers.DEFAULT_MAX));
-      more = Math.max(0, Math.min(wanted, most - usual));
-      scheduler().setParallelism(usual + more);
+  private void setExtraCarriers(int baseParallelism, int wanted) {
+    if (wanted != extraCarriers) {
+      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(baseParallelism, Carriers.DEFAULT_MAX));
+      extraCarriers = Math.max(0, Math.min(wanted, most - baseParallelism));
+      scheduler().setParallelism(baseParallelism + extraCarriers);
     }
   }
 }

@@ -81,7 +81,7 @@ public interface EngineRuntime {
    * Like {@link #schedule}, for one iteration of a polling task that recurs even when there is no work. A simulation
    * that skips idle time does not wait for such tasks.
    */
-  default void pulse(long delayMs, Runnable task) {
+  default void schedulePoll(long delayMs, Runnable task) {
     schedule(delayMs, task);
   }
 
@@ -89,7 +89,7 @@ public interface EngineRuntime {
    * Returns a runtime whose timers cannot be delayed by workflows. Unlike other timer tasks, its tasks must not take a
    * run's lock.
    */
-  default EngineRuntime steady() {
+  default EngineRuntime isolatedTimers() {
     return this;
   }
 
@@ -97,7 +97,7 @@ public interface EngineRuntime {
    * Runs application code on the calling thread. The code may compute or block indefinitely without stalling other
    * threads.
    */
-  default void lend(Runnable body) {
+  default void runApplicationCode(Runnable body) {
     body.run();
   }
 
@@ -115,10 +115,10 @@ public interface EngineRuntime {
    *
    * @param returned whether the body has finished
    */
-  default void atEffect(EffectRun effect, boolean returned) {}
+  default void onEffectBoundary(EffectRun effect, boolean returned) {}
 
   /** Runs a task that blocks on disk I/O on a dedicated thread. The tasks of one runtime run sequentially. */
-  void background(Runnable task);
+  void runInBackground(Runnable task);
 
   /** A thread created by the runtime. */
   interface EngineThread {

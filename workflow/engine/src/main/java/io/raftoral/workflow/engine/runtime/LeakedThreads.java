@@ -93,7 +93,7 @@ public final class LeakedThreads {
     String location = ThreadStacks.location(stack);
     leaked.put(thread, thread.getName() + " at " + location);
     LOG.warn("Thread {} still runs at {} although its result is no longer needed. Java cannot stop it", thread.getName(), location);
-    CarrierCompensator.OF_PROCESS.markRunaway(thread);
+    CarrierCompensator.INSTANCE.markRunaway(thread);
     if (suspect.mayInterrupt) {
       thread.interrupt();
     }

@@ -18,26 +18,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShortLock extends ReentrantLock implements AutoCloseable {
   /** Spins for a few microseconds. */
-  private static final int LOOKS = 100;
+  private static final int SHORT_SPINS = 100;
 
   /** Spins for tens of milliseconds, which is longer than a busy system leaves a runnable thread descheduled. */
-  private static final int MAX_LOOKS = 2_000_000;
+  private static final int MAX_SPINS = 2_000_000;
 
   private static final int MAX_YIELDS = 10;
   private static final long PAUSE_NANOS = 50_000;
   private static final long serialVersionUID = 1;
 
-  private final boolean first;
+  private final boolean outer;
 
   /** The thread to wake when the lock is released. Guarded by this lock. */
-  private transient EngineRuntime.@Nullable EngineThread sleeper;
+  private transient EngineRuntime.@Nullable EngineThread pendingWakeup;
 
   private ShortLock(boolean first) {
-    this.first = first;
+    this.outer = first;
   }
 
   /** Creates a lock that is acquired before any other. A virtual thread that waits for it yields its carrier. */
-  public static ShortLock first() {
+  public static ShortLock outer() {
     return new ShortLock(true);
   }
 
@@ -51,9 +51,9 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     if (!tryLock()) {
       if (!Thread.currentThread().isVirtual()) {
         lock();
-      } else if (first) {
-        lookNowAndThen();
-      } else if (!isFreeWithin(MAX_LOOKS)) {
+      } else if (outer) {
+        acquireWithBackoff();
+      } else if (!trySpinLock(MAX_SPINS)) {
         lock();
       }
     }
@@ -61,8 +61,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // The yield affects only timing, not correctness.
-  private void lookNowAndThen() {
-    for (int times = 0; !isFreeWithin(LOOKS); times++) {
+  private void acquireWithBackoff() {
+    for (int times = 0; !trySpinLock(SHORT_SPINS); times++) {
       if (times < MAX_YIELDS) {
         Thread.yield();
       } else {
@@ -72,8 +72,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /** Tries to acquire the lock, spinning at most the given number of times. */
-  private boolean isFreeWithin(int looks) {
-    for (int i = 0; i < looks; i++) {
+  private boolean trySpinLock(int spins) {
+    for (int i = 0; i < spins; i++) {
       if (!isLocked() && tryLock()) {
         return true;
       }
@@ -87,9 +87,9 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
    * the lock is released; further ones happen immediately. A woken thread often preempts its waker, and would then
    * find the lock held by a descheduled thread and have to pause.
    */
-  public void wakeAfter(EngineRuntime.EngineThread thread) {
-    if (sleeper == null) {
-      sleeper = thread;
+  public void wakeAfterUnlock(EngineRuntime.EngineThread thread) {
+    if (pendingWakeup == null) {
+      pendingWakeup = thread;
     } else {
       thread.wake();
     }
@@ -97,12 +97,12 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
 
   @Override
   public void close() {
-    EngineRuntime.EngineThread woken = sleeper;
+    EngineRuntime.EngineThread woken = pendingWakeup;
     if (woken == null || getHoldCount() > 1) {
       unlock();
       return;
     }
-    sleeper = null;
+    pendingWakeup = null;
     unlock();
     woken.wake();
   }

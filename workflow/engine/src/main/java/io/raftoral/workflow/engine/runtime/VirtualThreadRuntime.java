@@ -56,7 +56,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     timers = timers(name + "-timers");
     background = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name + "-background").factory());
     leakedThreads = new LeakedThreads(this);
-    CarrierCompensator.OF_PROCESS.attach();
+    CarrierCompensator.INSTANCE.attach();
   }
 
   /**
@@ -124,7 +124,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   /** Why virtual threads get no carrier; null if they do. */
   public @Nullable Starvation starvation() {
-    List<CarrierCompensator.CarrierHolder> holders = CarrierCompensator.OF_PROCESS.starvedBy();
+    List<CarrierCompensator.CarrierHolder> holders = CarrierCompensator.INSTANCE.starvedBy();
     if (holders == null) {
       return null;
     }
@@ -159,17 +159,17 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   }
 
   @Override
-  public EngineRuntime steady() {
+  public EngineRuntime isolatedTimers() {
     return steady == null ? this : steady;
   }
 
   @Override
-  public void lend(Runnable body) {
-    CarrierCompensator.OF_PROCESS.lend(body);
+  public void runApplicationCode(Runnable body) {
+    CarrierCompensator.INSTANCE.runCompensated(body);
   }
 
   @Override
-  public void background(Runnable task) {
+  public void runInBackground(Runnable task) {
     try {
       background.execute(task);
     } catch (RejectedExecutionException stopped) {
@@ -181,7 +181,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      CarrierCompensator.OF_PROCESS.detach();
+      CarrierCompensator.INSTANCE.detach();
     }
     timers.shutdownNow();
     background.shutdown();
@@ -231,7 +231,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
     @Override
     public void markStuck() {
-      CarrierCompensator.OF_PROCESS.markRunaway(thread);
+      CarrierCompensator.INSTANCE.markRunaway(thread);
     }
 
     @Override

@@ -19,22 +19,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DueAlarm<K> {
   /** How soon something is told again that has not answered, in milliseconds. */
-  static final long AGAIN_MS = 200;
+  static final long RETRY_MS = 200;
 
   /** How many one command tells. */
-  private static final int MAX_TOLD = 1_000;
+  private static final int MAX_KEYS_PER_COMMAND = 1_000;
 
   /** Makes the command. */
   @FunctionalInterface
-  public interface Told<K> {
+  public interface CommandFactory<K> {
     /** Says that the time of all {@code due} has come. */
-    Command at(long nowMs, List<K> due);
+    Command create(long nowMs, List<K> due);
   }
 
   private final EngineRuntime runtime;
   private final Proposer proposer;
   private final GroupClock clock;
-  private final Told<K> told;
+  private final CommandFactory<K> commandFactory;
   private final Map<K, Long> due = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
 
@@ -42,20 +42,20 @@ public final class DueAlarm<K> {
   private long alarmMs = Long.MAX_VALUE;
 
   /** An alarm of a node that is not active. */
-  public DueAlarm(EngineRuntime runtime, Proposer proposer, GroupClock clock, Told<K> told) {
+  public DueAlarm(EngineRuntime runtime, Proposer proposer, GroupClock clock, CommandFactory<K> commandFactory) {
     this.runtime = runtime;
     this.proposer = proposer;
     this.clock = clock;
-    this.told = told;
+    this.commandFactory = commandFactory;
   }
 
   /** The time of something has changed; {@code Long.MAX_VALUE} if it has none any more. The apply thread. */
-  public synchronized void due(K key, long dueMs) {
+  public synchronized void setDeadline(K key, long dueMs) {
     if (dueMs == Long.MAX_VALUE) {
       due.remove(key);
     } else {
       due.put(key, dueMs);
-      ringBy(dueMs);
+      armNoLaterThan(dueMs);
     }
   }
 
@@ -68,37 +68,37 @@ public final class DueAlarm<K> {
 
   /** This node became active. */
   public synchronized void activate() {
-    due.values().forEach(this::ringBy);
+    due.values().forEach(this::armNoLaterThan);
   }
 
-  private void ringBy(long atMs) {
-    if (atMs < alarmMs && proposer.leads()) {
+  private void armNoLaterThan(long atMs) {
+    if (atMs < alarmMs && proposer.isLeader()) {
       if (alarm != null) {
         alarm.cancel();
       }
       alarmMs = atMs;
-      alarm = runtime.schedule(Math.clamp(atMs - clock.nowMs(), 0, runtime.longestWaitMs()), this::ring);
+      alarm = runtime.schedule(Math.clamp(atMs - clock.nowMs(), 0, runtime.longestWaitMs()), this::fire);
     }
   }
 
-  private synchronized void ring() {
+  private synchronized void fire() {
     alarm = null;
     alarmMs = Long.MAX_VALUE;
-    if (!proposer.leads()) {
+    if (!proposer.isLeader()) {
       return;
     }
     long nowMs = clock.nowMs();
     List<K> dueNow = new ArrayList<>();
     for (Map.Entry<K, Long> each : due.entrySet()) {
-      if (each.getValue() <= nowMs && dueNow.size() < MAX_TOLD) {
+      if (each.getValue() <= nowMs && dueNow.size() < MAX_KEYS_PER_COMMAND) {
         dueNow.add(each.getKey());
         // Until it has answered, or if the command is lost.
-        each.setValue(nowMs + AGAIN_MS);
+        each.setValue(nowMs + RETRY_MS);
       }
     }
     if (!dueNow.isEmpty()) {
-      proposer.propose(told.at(nowMs, dueNow));
+      proposer.propose(commandFactory.create(nowMs, dueNow));
     }
-    due.values().forEach(this::ringBy);
+    due.values().forEach(this::armNoLaterThan);
   }
 }

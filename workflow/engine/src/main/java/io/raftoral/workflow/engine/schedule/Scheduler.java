@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  */
 public final class Scheduler {
   /** How soon it is looked again at something due that was not applied, in milliseconds. */
-  static final long AGAIN_MS = 1_000;
+  static final long RETRY_MS = 1_000;
 
   /** How many schedules are looked at a time. */
   static final int MAX_DUE = 1_000;
@@ -41,14 +41,14 @@ public final class Scheduler {
   private static final Logger LOG = QueuedLog.of(Scheduler.class);
 
   /** No schedule will ever be due; creating one triggers a look. */
-  private static final long NOT_AGAIN = -1;
+  private static final long NO_RESCAN = -1;
 
   private final EngineRuntime runtime;
   private final Proposer proposer;
   private final StateReader reader;
   private final ClusterCapabilities capabilities;
   private final GroupClock clock;
-  private final BooleanSupplier admits;
+  private final BooleanSupplier startsAllowed;
 
   /**
    * The rules of the zones in which schedules are due, as they were when this node last looked. Other nodes may have a
@@ -63,17 +63,17 @@ public final class Scheduler {
   private final Map<String, String> warned = new ConcurrentHashMap<>();
 
   /** How many looks were asked for since the last one began. */
-  private final AtomicInteger asked = new AtomicInteger();
+  private final AtomicInteger scanRequests = new AtomicInteger();
 
   // Confined to the one look that is under way.
-  private Map<DueIndex.Due, Long> proposed = new HashMap<>();
+  private Map<DueIndex.DueSchedule, Long> proposed = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
   private long checkedTerm = Proposer.PASSIVE;
 
   /**
    * A scheduler of a node that is not active.
    *
-   * @param admits whether new runs may begin at present
+   * @param startsAllowed whether new runs may begin at present
    */
   public Scheduler(
       EngineRuntime runtime,
@@ -81,30 +81,30 @@ public final class Scheduler {
       StateReader reader,
       ClusterCapabilities capabilities,
       GroupClock clock,
-      BooleanSupplier admits) {
+      BooleanSupplier startsAllowed) {
     this.runtime = runtime;
     this.proposer = proposer;
     this.reader = reader;
     this.capabilities = capabilities;
     this.clock = clock;
-    this.admits = admits;
+    this.startsAllowed = startsAllowed;
   }
 
   /** This node became active. */
   public void activate() {
-    look();
+    requestScan();
   }
 
   /** A schedule has changed. */
-  public void changed(Applied.Rescheduled schedule) {
-    if (proposer.leads()) {
-      fails(schedule.id(), schedule.failing(), schedule.missingQueue());
-      see(schedule.zone());
-      look();
+  public void changed(Applied.ScheduleChanged schedule) {
+    if (proposer.isLeader()) {
+      updateFailureState(schedule.id(), schedule.failing(), schedule.missingQueue());
+      trackZone(schedule.zone());
+      requestScan();
     }
   }
 
-  private void fails(String id, boolean failing, String missingQueue) {
+  private void updateFailureState(String id, boolean failing, String missingQueue) {
     if (missingQueue.isEmpty()) {
       warned.remove(id);
     } else if (!missingQueue.equals(warned.put(id, missingQueue))) {
@@ -118,11 +118,11 @@ public final class Scheduler {
   }
 
   /** The number of schedules whose last two runs failed or whose queue does not exist; 0 if this node is not the leader. */
-  public int failing() {
-    return proposer.leads() ? failures.size() : 0;
+  public int failingCount() {
+    return proposer.isLeader() ? failures.size() : 0;
   }
 
-  private void see(String zone) {
+  private void trackZone(String zone) {
     if (!zone.isEmpty()) {
       try {
         zones.putIfAbsent(zone, ZoneId.of(zone).getRules());
@@ -141,46 +141,46 @@ public final class Scheduler {
     return false;
   }
 
-  private void look() {
-    if (asked.getAndIncrement() == 0) {
-      runtime.background(this::lookInBackground);
+  private void requestScan() {
+    if (scanRequests.getAndIncrement() == 0) {
+      runtime.runInBackground(this::scan);
     }
   }
 
-  private void lookInBackground() {
-    int seen = asked.get();
-    long term = proposer.ledTerm();
+  private void scan() {
+    int seen = scanRequests.get();
+    long term = proposer.leaderTerm();
     try {
       if (term != Proposer.PASSIVE) {
-        propose(term);
+        proposeDueSchedules(term);
       }
     } catch (RuntimeException failed) {
-      if (proposer.leads(term)) {
+      if (proposer.isLeader(term)) {
         // The next write to the store fails too, and stops the node.
         LOG.warn("could not look for schedules that are due", failed);
       }
     }
-    if (asked.addAndGet(-seen) > 0) {
-      runtime.background(this::lookInBackground);
+    if (scanRequests.addAndGet(-seen) > 0) {
+      runtime.runInBackground(this::scan);
     }
   }
 
-  private void propose(long term) {
+  private void proposeDueSchedules(long term) {
     long nowMs = clock.nowMs();
-    followZones(term, nowMs);
-    long againMs = NOT_AGAIN;
-    Map<DueIndex.Due, Long> still = new HashMap<>();
-    for (DueIndex.Due due : reader.dueIndex().due(MAX_DUE)) {
+    applyZoneRules(term, nowMs);
+    long againMs = NO_RESCAN;
+    Map<DueIndex.DueSchedule, Long> still = new HashMap<>();
+    for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE)) {
       if (due.dueMs() > nowMs) {
         long leftMs = Math.min(runtime.longestWaitMs(), due.dueMs() - nowMs);
-        againMs = againMs == NOT_AGAIN ? leftMs : Math.min(againMs, leftMs);
+        againMs = againMs == NO_RESCAN ? leftMs : Math.min(againMs, leftMs);
         break;
       }
-      againMs = AGAIN_MS;
+      againMs = RETRY_MS;
       Long before = proposed.get(due);
-      if (before != null && nowMs - before < AGAIN_MS) {
+      if (before != null && nowMs - before < RETRY_MS) {
         still.put(due, before);
-      } else if (admits.getAsBoolean()) {
+      } else if (startsAllowed.getAsBoolean()) {
         still.put(due, nowMs);
         propose(due, nowMs, before == null);
       }
@@ -190,13 +190,13 @@ public final class Scheduler {
       alarm.cancel();
     }
     alarm =
-        againMs == NOT_AGAIN
+        againMs == NO_RESCAN
             ? null
             : runtime.schedule(
                 againMs,
                 () -> {
-                  if (proposer.leads(term)) {
-                    look();
+                  if (proposer.isLeader(term)) {
+                    requestScan();
                   }
                 });
   }
@@ -205,7 +205,7 @@ public final class Scheduler {
    * Lets schedules wait for what their zones' present rules say, when this node becomes active and when rules change. What is
    * proposed is checked again, until nothing is left to propose.
    */
-  private void followZones(long term, long nowMs) {
+  private void applyZoneRules(long term, long nowMs) {
     if (capabilities.format() == Format.FIRST || checkedTerm == term && !haveZonesChanged()) {
       return;
     }
@@ -213,20 +213,20 @@ public final class Scheduler {
     failures.clear();
     warned.clear();
     boolean[] all = {true};
-    reader.schedules(
+    reader.forEachSchedule(
         schedule -> {
           QueueEntry entry = schedule.queue();
-          fails(schedule.id(), schedule.progress().isFailing(), entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
+          updateFailureState(schedule.id(), schedule.progress().isFailing(), entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
           if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
-            see(cron.zone());
-            all[0] &= !retimed(schedule, nowMs);
+            trackZone(cron.zone());
+            all[0] &= !retimeIfStale(schedule, nowMs);
           }
         });
     checkedTerm = all[0] ? term : Proposer.PASSIVE;
   }
 
   /** Whether a schedule waits for a time that its zone's rules do not say any more; then another one is proposed. */
-  private boolean retimed(Schedule schedule, long nowMs) {
+  private boolean retimeIfStale(Schedule schedule, long nowMs) {
     long dueMs = schedule.progress().nextMs();
     if (dueMs == Schedule.NEVER) {
       return false;
@@ -253,7 +253,7 @@ public final class Scheduler {
   }
 
   /** What to say of a schedule that is due: which time is the next, and which ones were missed for too long. */
-  private Command due(Schedule schedule, long nowMs, int version) {
+  private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
     if (capabilities.format() == Format.FIRST) {
@@ -261,29 +261,29 @@ public final class Scheduler {
       long nextMs = Timings.next(schedule.timing(), Math.max(dueMs, missedMs));
       return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);
     }
-    Timings.LeftOut more = Timings.leftOut(schedule.timing(), dueMs, missedMs);
+    Timings.SkippedTimes more = Timings.countSkipped(schedule.timing(), dueMs, missedMs);
     long nextMs = Timings.next(schedule.timing(), more.lastMs());
     return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version, more.lastMs(), more.times());
   }
 
   /** Proposes what is due, or says why not, {@code aloud} the first time. */
-  private void propose(DueIndex.Due due, long nowMs, boolean aloud) {
+  private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
     Schedule schedule = reader.schedule(due.id());
     if (schedule == null || schedule.progress().nextMs() != due.dueMs()) {
       return;
     }
-    int version = capabilities.newest(schedule.type());
+    int version = capabilities.newestStartableVersion(schedule.type());
     if (version == ClusterCapabilities.NONE) {
-      if (aloud) {
-        List<String> lacking = capabilities.lacking(schedule.type());
+      if (logFailure) {
+        List<String> lacking = capabilities.membersLacking(schedule.type());
         LOG.warn("schedule {} waits: type {} is not registered on {}", due.id(), schedule.type(), lacking);
       }
       return;
     }
     try {
-      proposer.propose(due(schedule, nowMs, version));
+      proposer.propose(dueCommand(schedule, nowMs, version));
     } catch (RuntimeException unusable) {
-      if (aloud) {
+      if (logFailure) {
         LOG.warn("schedule {} waits: this node cannot tell when it is due next", due.id(), unusable);
       }
     }

@@ -29,19 +29,19 @@ public final class Timings {
    *
    * @param lastMs the last of them
    */
-  record LeftOut(long times, long lastMs) {}
+  record SkippedTimes(long times, long lastMs) {}
 
   /** The times after {@code afterMs} and up to {@code toMs}; of a cron expression the first {@link #MAX_COUNTED} at most. */
-  static LeftOut leftOut(ScheduleTiming timing, long afterMs, long toMs) {
+  static SkippedTimes countSkipped(ScheduleTiming timing, long afterMs, long toMs) {
     if (timing instanceof ScheduleTiming.Every every) {
       long periodMs = every.period().toMillis();
       long times = Math.max(0, Math.floorDiv(toMs, periodMs) - Math.floorDiv(afterMs, periodMs));
-      return new LeftOut(times, times == 0 ? afterMs : Math.floorDiv(toMs, periodMs) * periodMs);
+      return new SkippedTimes(times, times == 0 ? afterMs : Math.floorDiv(toMs, periodMs) * periodMs);
     }
-    LeftOut all = new LeftOut(0, afterMs);
+    SkippedTimes all = new SkippedTimes(0, afterMs);
     long next = next(timing, afterMs);
     while (next != Schedule.NEVER && next <= toMs && all.times() < MAX_COUNTED) {
-      all = new LeftOut(all.times() + 1, next);
+      all = new SkippedTimes(all.times() + 1, next);
       next = next(timing, next);
     }
     return all;
@@ -57,22 +57,22 @@ public final class Timings {
     long next = next(timing, fromMs - 1);
     while (next != Schedule.NEVER && next < toMs) {
       if (times.size() == max) {
-        throw bad("more than " + max + " times lie between " + shown(fromMs, toMs) + "; ask for a part of them at a time");
+        throw badRequest("more than " + max + " times lie between " + formatRange(fromMs, toMs) + "; ask for a part of them at a time");
       }
       times.add(next);
       next = next(timing, next);
     }
     if (times.isEmpty()) {
-      throw bad("no time of the schedule lies between " + shown(fromMs, toMs));
+      throw badRequest("no time of the schedule lies between " + formatRange(fromMs, toMs));
     }
     return times;
   }
 
-  private static String shown(long fromMs, long toMs) {
+  private static String formatRange(long fromMs, long toMs) {
     return Instant.ofEpochMilli(fromMs) + " and " + Instant.ofEpochMilli(toMs);
   }
 
-  private static RefusedException bad(String message) {
+  private static RefusedException badRequest(String message) {
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
   }
 }

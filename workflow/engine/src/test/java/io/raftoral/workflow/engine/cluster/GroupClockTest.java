@@ -57,7 +57,7 @@ public class GroupClockTest {
     }
 
     @Override
-    public void background(Runnable task) {
+    public void runInBackground(Runnable task) {
       throw new UnsupportedOperationException();
     }
   }
@@ -102,36 +102,36 @@ public class GroupClockTest {
     times.wallMs = NOON + 31 * DAY;
     GroupClock doubted = new GroupClock(times);
     doubted.applied(NOON);
-    doubted.compare();
+    doubted.enableSkewCheck();
     times.pass(1_000);
     assertThat(doubted.nowMs()).isEqualTo(NOON + 1_000);
-    doubted.follow(-31 * DAY);
+    doubted.followWallClock(-31 * DAY);
     times.pass(1_000);
     assertThat(doubted.nowMs()).isEqualTo(NOON + 2_000);
-    doubted.follow(0);
+    doubted.followWallClock(0);
     assertThat(doubted.nowMs()).isEqualTo(times.wallMs);
   }
 
   @Test
   void inANewGroupItIsSetRightBeforeAnythingIsApplied() {
-    clock.compare();
-    clock.follow(-31 * DAY);
+    clock.enableSkewCheck();
+    clock.followWallClock(-31 * DAY);
     assertThat(clock.nowMs()).isEqualTo(NOON - 31 * DAY);
   }
 
   @Test
   void aLeapWaitsUntilOtherClocksWereAsked() {
     clock.applied(NOON);
-    clock.compare();
-    clock.follow(0);
+    clock.enableSkewCheck();
+    clock.followWallClock(0);
     times.pass(1_000);
     times.wallMs += DAY;
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
     times.pass(1_000);
     assertThat(clock.nowMs()).isEqualTo(NOON + 2_000);
-    clock.follow(-DAY);
+    clock.followWallClock(-DAY);
     assertThat(clock.nowMs()).isEqualTo(NOON + 2_000);
-    clock.follow(0);
+    clock.followWallClock(0);
     assertThat(clock.nowMs()).isEqualTo(NOON + 2_000 + DAY);
   }
 
@@ -165,6 +165,6 @@ public class GroupClockTest {
       times.wallMs = NOON + look / 10;
       var _ = clock.nowMs();
     }
-    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + 1_000 - 1_000 / GroupClock.SLOWER);
+    assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + 1_000 - 1_000 / GroupClock.SLEW_DIVISOR);
   }
 }

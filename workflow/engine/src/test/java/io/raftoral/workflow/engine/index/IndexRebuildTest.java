@@ -39,7 +39,7 @@ class IndexRebuildTest {
   private final Applier applier = new Applier(keys, store);
   private final StateReader reader = new StateReader(keys, storeUnderLoad());
   private final RunIndex index =
-      new RunIndex("n1", reader, new Searchable(reader, _ -> List.of(), List.of(), Envelopes.NONE), BUDGET_BYTES, 0);
+      new RunIndex("n1", reader, new SearchableFields(reader, _ -> List.of(), List.of(), Envelopes.NONE), BUDGET_BYTES, 0);
   private final AtomicInteger started = new AtomicInteger();
 
   /** Confined to the index thread. */
@@ -75,14 +75,14 @@ class IndexRebuildTest {
 
     RunTable trimmed = budget.trim(table);
 
-    assertThat(trimmed.live()).isLessThan(runs);
+    assertThat(trimmed.liveRows()).isLessThan(runs);
     assertThat(budget.hasRecovered(trimmed, runs)).isFalse();
   }
 
   private void start() {
     int number = started.incrementAndGet();
     byte[] command = CommandCodec.encode(new Command.Start(1, "w" + number, "order", 1, new byte[] {'1'}, RunInfo.Origin.NO_DEADLINE, Map.of()));
-    applier.apply(List.of(new Committed.Commands(number, 1, List.of(command)))).forEach(index::applied);
+    applier.apply(List.of(new Committed.Commands(number, 1, List.of(command)))).forEach(index::onApplied);
   }
 
   /** Starts one run for every two that the index reads. It reads two keys of each. */

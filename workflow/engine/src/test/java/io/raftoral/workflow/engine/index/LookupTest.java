@@ -66,7 +66,7 @@ class LookupTest {
         long endedMs = 2_000L + random.nextInt(50);
         String failure = status == RunStatus.COMPLETED ? "" : "Declined" + random.nextInt(3) + ": card";
         String release = random.nextInt(4) == 0 ? "" : "1." + run / 200;
-        table.ended(run, status, endedMs, failure, release);
+        table.recordEnd(run, status, endedMs, failure, release);
         row = new RunTable.Row(run, row.slot(), row.id(), row.type(), row.startedMs(), row.parent(), status, endedMs, failure, row.values(), row.version(), release);
       }
       if (random.nextInt(8) == 0) {
@@ -100,12 +100,12 @@ class LookupTest {
 
   private static List<Long> found(RunTable table, RunSearch search, int pageSize, List<Map.Entry<String, JsonMatch>> values) {
     List<Long> runs = new ArrayList<>();
-    Lookup.@Nullable Place place = null;
-    Lookup.Found page;
+    RunScan.@Nullable Cursor place = null;
+    RunScan.Page page;
     do {
-      page = new Lookup(table, search, search.parent().isEmpty() ? 0 : 3, values).next(place, pageSize, true);
+      page = new RunScan(table, search, search.parent().isEmpty() ? 0 : 3, values).nextPage(place, pageSize, true);
       page.candidates().forEach(candidate -> runs.add(candidate.run()));
-      place = page.candidates().isEmpty() ? null : Lookup.Place.parse(page.candidates().getLast().place().token(), search.order());
+      place = page.candidates().isEmpty() ? null : RunScan.Cursor.parse(page.candidates().getLast().cursor().token(), search.order());
     } while (page.more());
     assertThat(page.total()).isEqualTo(runs.size());
     return runs;
@@ -170,7 +170,7 @@ class LookupTest {
     assertThat(found(table, all.withFailure("declined"), 7))
         .isEqualTo(expected(order, row -> row.failure().startsWith("Declined")))
         .isNotEmpty();
-    Lookup.Found page = new Lookup(table, all, 0, List.of()).next(null, 5, true);
+    RunScan.Page page = new RunScan(table, all, 0, List.of()).nextPage(null, 5, true);
     assertThat(page.failures().stream().mapToLong(RunMatches.FailureCount::runs).sum())
         .isEqualTo(rows.stream().filter(row -> !row.failure().isEmpty()).count());
   }
@@ -183,8 +183,8 @@ class LookupTest {
       for (RunFilter filter : List.of(RunFilter.ALL, RunFilter.ALL.withNewest(), new RunFilter("type2", null, 10, "").withNewest())) {
         for (Set<RunStatus> statuses : List.of(Set.<RunStatus>of(), Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT), Set.of(RunStatus.COMPLETED))) {
           RunSearch search = all.withFilter(filter).withStatuses(statuses);
-          Lookup.Found counted = new Lookup(each, search, 0, List.of()).next(null, 5, true);
-          Lookup.Found looked = new Lookup(each, search.withOrder(Order.ID), 0, List.of()).next(null, 5, true);
+          RunScan.Page counted = new RunScan(each, search, 0, List.of()).nextPage(null, 5, true);
+          RunScan.Page looked = new RunScan(each, search.withOrder(Order.ID), 0, List.of()).nextPage(null, 5, true);
           assertThat(counted.failures()).isEqualTo(looked.failures());
           assertThat(counted.total()).isEqualTo(looked.total()).isPositive();
         }
@@ -196,7 +196,7 @@ class LookupTest {
   void releasesAreCountedAndFound() {
     RunSearch search = RunSearch.ALL.withOrder(Order.OLDEST).withGroupBy(RunSearch.RELEASE);
     for (RunTable each : List.of(table, table.sorted())) {
-      List<RunMatches.Group> groups = new Lookup(each, search, 0, List.of()).next(null, 1, true).groups();
+      List<RunMatches.Group> groups = new RunScan(each, search, 0, List.of()).nextPage(null, 1, true).groups();
       assertThat(groups).extracting(RunMatches.Group::value).containsExactlyInAnyOrder("\"1.0\"", "\"1.1\"", "\"1.2\"", "");
       for (RunMatches.Group group : groups) {
         String release = group.value().replace("\"", "");
@@ -231,9 +231,9 @@ class LookupTest {
       assertThat(found(each, all, 7, List.of(Map.entry("unknown", JsonMatch.of(Comparison.NOT_EQUAL, "1"))))).isEmpty();
     }
     long run = rows.getFirst().run();
-    table.changed(run, "customer", "\"Ada\"");
+    table.updateValue(run, "customer", "\"Ada\"");
     assertThat(found(table, all.withText("ADA"), 7)).containsExactly(run);
-    table.changed(run, "customer", "");
+    table.updateValue(run, "customer", "");
     assertThat(found(table.sorted(), all.withText("ada"), 7)).isEmpty();
   }
 
@@ -241,12 +241,12 @@ class LookupTest {
   @EnumSource(Order.class)
   void runsAreCountedByVersionAndByValue(Order order) {
     RunSearch search = RunSearch.ALL.withOrder(order).withGroupBy(RunSearch.VERSION);
-    List<RunMatches.Group> versions = new Lookup(table, search, 0, List.of()).next(null, 5, true).groups();
+    List<RunMatches.Group> versions = new RunScan(table, search, 0, List.of()).nextPage(null, 5, true).groups();
     assertThat(versions)
         .hasSize(8)
         .contains(group("type2 v1", row -> row.type().equals("type2") && row.version() == 1))
         .contains(group("type3 v2", row -> row.type().equals("type3") && row.version() == 2));
-    assertThat(new Lookup(table, search.withGroupBy("customer"), 0, List.of()).next(null, 5, true).groups())
+    assertThat(new RunScan(table, search.withGroupBy("customer"), 0, List.of()).nextPage(null, 5, true).groups())
         .hasSize(6)
         .contains(group("\"Zoé 1\"", row -> row.values().getOrDefault("customer", "").equals("\"Zoé 1\"")))
         .contains(group("", row -> row.values().isEmpty()));

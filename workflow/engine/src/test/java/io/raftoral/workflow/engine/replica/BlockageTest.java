@@ -30,12 +30,12 @@ class BlockageTest {
 
   @Test
   void aThreadIsStuckUntilItMoves() {
-    assertThat(blockage.stuck(LOOPS)).isTrue();
-    assertThat(blockage.stuck(LOOPS)).isFalse();
-    assertThat(watchdog.stuck()).isEqualTo(1);
+    assertThat(blockage.updateStuck(LOOPS)).isTrue();
+    assertThat(blockage.updateStuck(LOOPS)).isFalse();
+    assertThat(watchdog.stuckCount()).isEqualTo(1);
 
-    blockage.stuck(null);
-    assertThat(watchdog.stuck()).isZero();
+    blockage.updateStuck(null);
+    assertThat(watchdog.stuckCount()).isZero();
   }
 
   @Test
@@ -56,16 +56,16 @@ class BlockageTest {
 
   @Test
   void whatIsFoundAfterTheEndCountsNoMore() {
-    blockage.stuck(LOOPS);
+    blockage.updateStuck(LOOPS);
     blockage.block(UNKNOWN);
     blockage.end();
-    assertThat(watchdog.blocked()).isZero();
+    assertThat(watchdog.blockedCount()).isZero();
 
-    assertThat(blockage.stuck(LOOPS)).isFalse();
+    assertThat(blockage.updateStuck(LOOPS)).isFalse();
     blockage.block(UNKNOWN);
 
     assertThat(blockage.problem()).isNull();
-    assertThat(watchdog.stuck()).isZero();
-    assertThat(watchdog.blocked()).isZero();
+    assertThat(watchdog.stuckCount()).isZero();
+    assertThat(watchdog.blockedCount()).isZero();
   }
 }

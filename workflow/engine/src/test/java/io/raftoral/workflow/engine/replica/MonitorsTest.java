@@ -19,7 +19,7 @@ class MonitorsTest {
   private static final List<String> PACKAGES = List.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica");
 
   /** The node's threads take these. Workflows' threads do not, or seldom, as when they diverge. */
-  private static final List<String> OF_THE_NODE = List.of("CrashGuard", "Gifts", "Laggards", "Probation", "Rehearsals", "Watchdog");
+  private static final List<String> OF_THE_NODE = List.of("CrashGuard", "Probation", "ShadowWakeups", "SlotHandoff", "VersionProbe", "Watchdog");
 
   /** Only the threads of one run take these. */
   private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");

@@ -20,13 +20,13 @@ class CarrierNeedTest {
   private static final long SLICE_MS = 4;
   private static final long FOR_EVER = Long.MAX_VALUE;
 
-  private final CarrierNeed need = new CarrierNeed();
+  private final CarrierDemand need = new CarrierDemand();
   private final Deque<Body> queued = new ArrayDeque<>();
   private final List<Carrier> carriers = new ArrayList<>();
   private final Deque<Carrier> turns = new ArrayDeque<>();
 
   /** Guests without carriers. */
-  private final List<CarrierNeed.Guest> aside = new ArrayList<>();
+  private final List<CarrierDemand.SampledThread> aside = new ArrayList<>();
 
   private double cores = USUAL;
   private double slices;
@@ -45,7 +45,7 @@ class CarrierNeedTest {
     private long usedMs;
     private long leftMs;
     private @Nullable Body body;
-    private CarrierNeed.Guest guest = new CarrierNeed.Guest(0);
+    private CarrierDemand.SampledThread guest = new CarrierDemand.SampledThread(0);
   }
 
   private void queue(int count, Kind kind, long ms) {
@@ -65,7 +65,7 @@ class CarrierNeedTest {
         compute();
       }
       nowMs += SLICE_MS;
-      if (nowMs * MS % CarrierNeed.HELD_NANOS == 0) {
+      if (nowMs * MS % CarrierDemand.HELD_NANOS == 0) {
         look();
       }
     }
@@ -76,8 +76,8 @@ class CarrierNeedTest {
     carrier.body = body;
     carrier.leftMs = body.ms;
     carrier.usedMs++;
-    carrier.guest = new CarrierNeed.Guest(nowMs * MS);
-    carrier.guest.runs = body.kind != Kind.WAITS_PINNED;
+    carrier.guest = new CarrierDemand.SampledThread(nowMs * MS);
+    carrier.guest.isRunnable = body.kind != Kind.WAITS_PINNED;
     if (body.kind == Kind.COMPUTES) {
       turns.addLast(carrier);
     }
@@ -99,14 +99,14 @@ class CarrierNeedTest {
 
   private void look() {
     Map<Long, Long> used = new HashMap<>();
-    List<CarrierNeed.Guest> guests = new ArrayList<>(aside);
+    List<CarrierDemand.SampledThread> guests = new ArrayList<>(aside);
     for (Carrier carrier : carriers) {
       used.put((long) used.size(), carrier.usedMs * MS);
-      if (carrier.body != null && nowMs * MS - carrier.guest.sinceNanos >= CarrierNeed.HELD_NANOS) {
+      if (carrier.body != null && nowMs * MS - carrier.guest.sinceNanos >= CarrierDemand.HELD_NANOS) {
         guests.add(carrier.guest);
       }
     }
-    more = need.look(guests, used, USUAL, queued.isEmpty(), nowMs * MS);
+    more = need.sample(guests, used, USUAL, queued.isEmpty(), nowMs * MS);
   }
 
   @ParameterizedTest
@@ -134,8 +134,8 @@ class CarrierNeedTest {
   void effectsThatWaitForAnAnswerOrForACarrierBringFewMoreBesideThoseThatCompute(boolean answered) {
     queue(500, Kind.COMPUTES, 10);
     for (int i = 0; i < 200; i++) {
-      aside.add(new CarrierNeed.Guest(0));
-      aside.getLast().runs = answered;
+      aside.add(new CarrierDemand.SampledThread(0));
+      aside.getLast().isRunnable = answered;
     }
     pass(600_000);
     assertThat(carriers).hasSizeLessThanOrEqualTo(8 * USUAL);
@@ -173,6 +173,6 @@ class CarrierNeedTest {
   void thereIsABound() {
     queue(500, Kind.HANGS, FOR_EVER);
     pass(60_000);
-    assertThat(more).isEqualTo(CarrierNeed.MAX_MORE);
+    assertThat(more).isEqualTo(CarrierDemand.MAX_EXTRA_CARRIERS);
   }
 }

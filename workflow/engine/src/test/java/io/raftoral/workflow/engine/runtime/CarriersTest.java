@@ -49,7 +49,7 @@ class CarriersTest {
   private static void othersGoOn(List<Runnable> guests, CountDownLatch last) throws InterruptedException {
     List<Thread> threads = new ArrayList<>();
     for (Runnable guest : guests) {
-      threads.add(Thread.ofVirtual().start(() -> CarrierCompensator.OF_PROCESS.lend(guest)));
+      threads.add(Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(guest)));
     }
     Thread.ofVirtual()
         .start(
@@ -75,7 +75,7 @@ class CarriersTest {
           runtime.schedule(
               0,
               () -> {
-                runtime.steady().pulse(0, () -> wentOff.complete(true));
+                runtime.isolatedTimers().schedulePoll(0, () -> wentOff.complete(true));
                 while (!wentOff.isDone() && !Thread.currentThread().isInterrupted()) {
                   LockSupport.parkNanos(1_000);
                 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ShortLockTest {
   @Test
   void aFreeLockIsNotKeptForAVirtualThreadThatGetsNoCarrier() throws InterruptedException {
-    ShortLock lock = ShortLock.first();
+    ShortLock lock = ShortLock.outer();
     AtomicBoolean over = new AtomicBoolean();
     Runnable taking =
         () -> {
@@ -63,11 +63,11 @@ class ShortLockTest {
 
   @Test
   void aThreadThatNeedsItIsWokenOnceWhenItIsFree() {
-    ShortLock lock = ShortLock.first();
+    ShortLock lock = ShortLock.outer();
     List<Boolean> wasLocked = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
       try (ShortLock _ = lock.hold()) {
-        lock.wakeAfter(new Sleeper(() -> wasLocked.add(lock.isLocked())));
+        lock.wakeAfterUnlock(new Sleeper(() -> wasLocked.add(lock.isLocked())));
       }
       assertThat(wasLocked).isEmpty();
     }
@@ -77,10 +77,10 @@ class ShortLockTest {
 
   @Test
   void ofSeveralThreadsThatNeedItNoneIsForgotten() {
-    ShortLock lock = ShortLock.first();
+    ShortLock lock = ShortLock.outer();
     List<String> woken = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
-      List.of("a", "b", "c").forEach(name -> lock.wakeAfter(new Sleeper(() -> woken.add(name))));
+      List.of("a", "b", "c").forEach(name -> lock.wakeAfterUnlock(new Sleeper(() -> woken.add(name))));
     }
     assertThat(woken).containsExactlyInAnyOrder("a", "b", "c");
   }
@@ -102,7 +102,7 @@ class ShortLockTest {
 
   @Test
   void oneThreadAtATimeHasIt() throws InterruptedException {
-    for (ShortLock lock : List.of(ShortLock.first(), ShortLock.inner())) {
+    for (ShortLock lock : List.of(ShortLock.outer(), ShortLock.inner())) {
       AtomicInteger inside = new AtomicInteger();
       AtomicInteger most = new AtomicInteger();
       int[] count = new int[1];

@@ -8,10 +8,10 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
-import io.raftoral.workflow.engine.state.codec.FieldsOut;
+import io.raftoral.workflow.engine.state.codec.OrderedFieldWriter;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -80,17 +80,17 @@ public final class Applier {
 
   /** Replaces the group's state atomically and durably with a staged snapshot, and reloads it. */
   public void restore(StateImage.Staging staging) {
-    ids.clear();
+    ids.unloadAll();
     staging.install();
     load();
   }
 
   /** Sets the initial membership of an empty state. It is written together with the first entry. */
-  public void founded(ConfState members) {
+  public void bootstrap(ConfState members) {
     if (applied().index() != 0) {
       throw new IllegalStateException("the state has applied " + applied() + " and cannot be bootstrapped");
     }
-    writer.meta = writer.meta.applied(new SnapshotMetadata(0, 0, members));
+    writer.meta = writer.meta.withApplied(new SnapshotMetadata(0, 0, members));
   }
 
   /**
@@ -133,16 +133,16 @@ public final class Applier {
 
   /** Receives the new revisions of changed runs. */
   @FunctionalInterface
-  public interface Revisions {
+  public interface RevisionListener {
     /** Reports a run's new revision. */
-    void revised(long run, long revision);
+    void onRevised(long run, long revision);
   }
 
   /** Reports the open runs that the most recently applied entries changed. */
-  public void revisions(Revisions told) {
+  public void reportRevisions(RevisionListener listener) {
     for (OpenRun run : revised) {
-      if (!run.ended()) {
-        told.revised(run.info.run(), run.revision());
+      if (!run.isEnded()) {
+        listener.onRevised(run.info.run(), run.revision());
       }
     }
   }
@@ -154,13 +154,13 @@ public final class Applier {
    * @throws UnknownCommandException if this release does not know a command's kind or version; the node must stop
    */
   public List<Applied> apply(List<Committed> entries) {
-    List<Applied> events = gather(entries);
+    List<Applied> events = applyToBatch(entries);
     write();
     return events;
   }
 
   /** Applies entries to the pending batch without {@linkplain #write writing} it. */
-  List<Applied> gather(List<Committed> entries) {
+  List<Applied> applyToBatch(List<Committed> entries) {
     List<Applied> events = new ArrayList<>();
     writer.events = events;
     groupChanged = false;
@@ -183,14 +183,14 @@ public final class Applier {
       }
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
     }
-    writer.meta = writer.meta.applied(applied);
+    writer.meta = writer.meta.withApplied(applied);
     revised = writer.takeRevised();
     return events;
   }
 
   /** Whether the pending batch is large enough to be written. */
-  boolean hasGatheredMuch() {
-    return writer.hasMuch();
+  boolean isBatchLarge() {
+    return writer.isBatchFull();
   }
 
   void write() {
@@ -199,24 +199,24 @@ public final class Applier {
   }
 
   private void apply(Command command) {
-    writer.meta = writer.meta.clock(command.timeMs());
+    writer.meta = writer.meta.withClockAdvanced(command.timeMs());
     switch (command) {
       case Command.Start start -> starts.start(start);
-      case Command.StartAgain again -> starts.startAgain(again);
+      case Command.StartWithOptions again -> starts.startWithOptions(again);
       case Command.Restart restart -> starts.restart(restart);
-      case Command.Checkpoint checkpoint -> checkpoint(checkpoint);
-      case Command.Intent intent -> intent(intent);
-      case Command.Progress progress -> progress(progress);
-      case Command.Diverged diverged -> diverged(diverged);
-      case Command.Rest rest -> rest(rest);
+      case Command.Checkpoint checkpoint -> applyCheckpoint(checkpoint);
+      case Command.Intent intent -> applyIntent(intent);
+      case Command.Progress progress -> recordProgress(progress);
+      case Command.Diverged diverged -> recordDivergence(diverged);
+      case Command.Sleep rest -> putToSleep(rest);
       case Command.Wake wake -> {
-        OpenRun run = writer.open(wake.slot(), wake.run());
-        if (run != null && run.asleep()) {
-          writer.touch(run);
+        OpenRun run = writer.openRun(wake.slot(), wake.run());
+        if (run != null && run.isAsleep()) {
+          writer.recordChangeAndWake(run);
         }
       }
-      case Command.Forget forget -> {
-        List<Long> removed = writer.forget(forget);
+      case Command.RemoveFinished forget -> {
+        List<Long> removed = writer.deleteExpiredRuns(forget);
         if (!removed.isEmpty()) {
           writer.events.add(new Applied.Removed(removed));
         }
@@ -228,68 +228,68 @@ public final class Applier {
       case Command.Signal signal -> signals.signal(signal);
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {
-        OpenRun run = writer.open(expire.slot(), expire.run());
-        if (run != null && (expire.epoch() == epoch(run) || expire.epoch() == 0 && !writer.owners.inForce())) {
+        OpenRun run = writer.openRun(expire.slot(), expire.run());
+        if (run != null && (expire.epoch() == epoch(run) || expire.epoch() == 0 && !writer.owners.isInEffect())) {
           signals.expire(expire);
         }
       }
-      case Command.AssignSlots assign -> assign(assign);
-      case Command.Enroll enroll -> enroll(enroll.roster());
-      case Command.Announce announce -> announce(announce);
-      case Command.Raise raise -> raise(raise);
+      case Command.AssignSlots assign -> assignSlots(assign);
+      case Command.UpdateRoster enroll -> updateRoster(enroll.roster());
+      case Command.Announce announce -> applyAnnounce(announce);
+      case Command.RaiseFormat raise -> raiseFormat(raise);
       case Command.CreateSchedule create -> schedules.create(create);
       case Command.ChangeSchedule change -> schedules.change(change);
-      case Command.ScheduleDue due -> schedules.due(due);
+      case Command.ScheduleDue due -> schedules.applyDue(due);
       case Command.RetimeSchedule retime -> schedules.retime(retime);
       case Command.PutQueue put -> queues.put(put);
       case Command.ChangeQueue change -> queues.change(change);
-      case Command.QueueDue due -> queues.due(due);
-      case Command.AskPlace ask -> queues.places().ask(ask);
-      case Command.ReturnPlace back -> queues.places().giveBack(back.holder(), back.numbers());
-      case Command.PassPlace pass -> queues.places().passed(pass);
-      case Command.KeepPlaces keep -> queues.places().keep(keep);
-      case Command.LosePlaces lose -> queues.places().lose(lose);
+      case Command.QueueDue due -> queues.applyDue(due);
+      case Command.RequestPermit ask -> queues.permits().applyRequest(ask);
+      case Command.ReleasePermits back -> queues.permits().releaseAll(back.holder(), back.numbers());
+      case Command.TransferPermit pass -> queues.permits().recordReuse(pass);
+      case Command.RenewPermits keep -> queues.permits().applyHeartbeat(keep);
+      case Command.RevokePermits lose -> queues.permits().revokeExpired(lose);
     }
-    settle();
+    processEndedRuns();
   }
 
   /**
    * Updates queues and schedules for the runs that a command ended. This must finish before the next command, because
    * the pending work is not stored.
    */
-  private void settle() {
-    queues.commandEnds();
-    queues.settle();
+  private void processEndedRuns() {
+    queues.resetCommandBudget();
+    queues.dispatchPending();
     // Purging a queue ends scheduled runs, and their schedules may then enqueue further runs.
-    for (List<RunInfo> ended = writer.takeEndedOfSchedules(); !ended.isEmpty(); ended = writer.takeEndedOfSchedules()) {
-      schedules.ended(ended);
-      queues.settle();
+    for (List<RunInfo> ended = writer.takeEndedScheduledRuns(); !ended.isEmpty(); ended = writer.takeEndedScheduledRuns()) {
+      schedules.onRunsEnded(ended);
+      queues.dispatchPending();
     }
   }
 
   // ----------------------------------------------------------------------------------------- group commands
 
-  private void announce(Command.Announce a) {
+  private void applyAnnounce(Command.Announce a) {
     groupChanged = true;
-    writer.batch.put(keys.node(a.node().node()), Stored.node(a.node()).build().toByteArray());
+    writer.batch.put(keys.node(a.node().node()), RecordCodec.node(a.node()).build().toByteArray());
     writer.events.add(new Applied.Announced(a.node()));
-    writer.events.add(new Applied.Requested(a.node().name(), a.requestId(), Applied.Reception.ACCEPTED));
+    writer.events.add(new Applied.RequestHandled(a.node().name(), a.requestId(), Applied.RequestStatus.ACCEPTED));
   }
 
-  private void raise(Command.Raise raise) {
+  private void raiseFormat(Command.RaiseFormat raise) {
     int format = raise.format();
     if (format > Format.NEWEST) {
       throw new UnknownCommandException("format " + format + " of the group (the newest known is " + Format.NEWEST + ")");
     }
     if (format > writer.meta.format()) {
       groupChanged = true;
-      writer.raise(format, raise.clusterId());
-      writer.events.add(new Applied.Raised(format));
+      writer.raiseFormat(format, raise.clusterId());
+      writer.events.add(new Applied.FormatRaised(format));
     }
   }
 
-  private void assign(Command.AssignSlots a) {
-    OwnerTable changed = writer.owners.assigned(a.parts(), a.from(), writer.entryTerm).withTypes(a.types(), writer.entryTerm);
+  private void assignSlots(Command.AssignSlots a) {
+    OwnerTable changed = writer.owners.withAssignments(a.assignments(), a.baseVersion(), writer.entryTerm).withTypes(a.types(), writer.entryTerm);
     BitSet marked = a.marked();
     if (marked != null) {
       changed = changed.withMarked(marked);
@@ -297,11 +297,11 @@ public final class Applier {
     if (!changed.equals(writer.owners)) {
       writer.owners = changed;
       writer.batch.put(keys.owners(), changed.encode().toByteArray());
-      writer.events.add(new Applied.Owned(changed));
+      writer.events.add(new Applied.OwnersChanged(changed));
     }
   }
 
-  private void enroll(Roster next) {
+  private void updateRoster(Roster next) {
     if (next.revision() == roster.revision() + 1) {
       groupChanged = true;
       roster = next;
@@ -311,56 +311,56 @@ public final class Applier {
 
   // ------------------------------------------------------------------------------------------- run commands
 
-  private void checkpoint(Command.Checkpoint c) {
-    OpenRun run = writer.open(c.slot(), c.run());
+  private void applyCheckpoint(Command.Checkpoint c) {
+    OpenRun run = writer.openRun(c.slot(), c.run());
     List<Outcome> outcomes = new ArrayList<>(c.outcomes().size());
     for (ByteString outcome : c.outcomes()) {
       outcomes.add(Outcome.decode(outcome));
     }
-    Applied.@Nullable Reason broken = admit(run, c.branch(), c.author(), c.base(), c.first());
-    if (broken == null && run != null) {
-      broken = inspect(run, c.branch(), outcomes);
+    Applied.@Nullable RejectionReason violation = checkFenceAndChain(run, c.branch(), c.author(), c.base(), c.first());
+    if (violation == null && run != null) {
+      violation = validateOutcomes(run, c.branch(), outcomes);
     }
-    if (broken != null || run == null) {
-      reject(c.run(), c.branch(), c.author(), c.first(), broken);
+    if (violation != null || run == null) {
+      reject(c.run(), c.branch(), c.author(), c.first(), violation);
       return;
     }
-    boolean step = isStep(run, c.branch(), outcomes);
+    boolean step = isPlainStep(run, c.branch(), outcomes);
     if (step) {
-      writer.step(run);
+      writer.recordStep(run);
     } else {
-      writer.touch(run);
+      writer.recordChangeAndWake(run);
     }
     List<JournalEntry> entries = new ArrayList<>(outcomes.size());
     long position = c.first();
     BranchHead head = run.branch(c.branch());
     for (int i = 0; i < outcomes.size(); i++, position++) {
       Outcome outcome = outcomes.get(i);
-      head = new BranchHead(position + 1, c.author(), null, writer.timer(run.info, c.branch(), head, position, outcome));
+      head = new BranchHead(position + 1, c.author(), null, writer.updateTimer(run.info, c.branch(), head, position, outcome));
       entries.add(new JournalEntry(position, c.author(), writer.clockMs(), outcome, c.outcomes().get(i).size()));
     }
-    run.branch(c.branch(), head);
-    run.advanced(outcomes.size());
-    FieldsOut record = StepCodec.record(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
-    Stored.put(writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
+    run.setBranch(c.branch(), head);
+    run.addCheckpoints(outcomes.size());
+    OrderedFieldWriter record = StepCodec.journalRecord(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
+    RecordCodec.put(writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
     writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
     position = c.first();
     for (Outcome outcome : outcomes) {
-      consequences(run, c, position++, outcome);
+      applyOutcome(run, c, position++, outcome);
     }
   }
 
-  private void reject(long run, BranchPath branch, Author author, long position, Applied.@Nullable Reason broken) {
-    Applied.Reason reason = broken == null ? Applied.Reason.NOT_OPEN : broken;
+  private void reject(long run, BranchPath branch, Author author, long position, Applied.@Nullable RejectionReason violation) {
+    Applied.RejectionReason reason = violation == null ? Applied.RejectionReason.NOT_OPEN : violation;
     writer.events.add(new Applied.Rejected(run, branch, author, position, reason));
   }
 
   /**
-   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link Stored#after} can derive all
+   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link RecordCodec#advanceHead} can derive all
    * of its changes from the journal.
    */
-  private static boolean isStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
-    if (!branch.equals(BranchPath.MAIN) || run.asleep()) {
+  private static boolean isPlainStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
+    if (!branch.equals(BranchPath.MAIN) || run.isAsleep()) {
       return false;
     }
     for (Outcome outcome : outcomes) {
@@ -378,26 +378,26 @@ public final class Applier {
   }
 
   /** Applies the changes that an accepted outcome makes outside the journal. */
-  private void consequences(OpenRun run, Command.Checkpoint c, long position, Outcome outcome) {
+  private void applyOutcome(OpenRun run, Command.Checkpoint c, long position, Outcome outcome) {
     switch (outcome) {
-      case Outcome.Assigned assigned -> run.assigned(assigned, c.branch(), position);
-      case Outcome.Received received -> signals.received(run, received.entry().sequence());
-      case Outcome.Answered answered -> signals.answered(run, answered);
-      case Outcome.Forked forked -> run.forked(forked, c.branch(), position, c.author());
-      case Outcome.ChildStarted child -> starts.child(run, child.start());
+      case Outcome.Assigned assigned -> run.recordAssignment(assigned, c.branch(), position);
+      case Outcome.Received received -> signals.markReceived(run, received.entry().sequence());
+      case Outcome.Answered answered -> signals.recordAnswer(run, answered);
+      case Outcome.Forked forked -> run.recordFork(forked, c.branch(), position, c.author());
+      case Outcome.ChildStarted child -> starts.startChild(run, child.start());
       case Outcome.Ended ended -> {
-        writer.end(run, ended.status(), ended.result(), ended.release());
+        writer.endRun(run, ended.status(), ended.result(), ended.release());
         if (ended.status() == RunStatus.CONTINUED_AS_NEW && ended.result() instanceof Result.Value input) {
-          starts.continuation(run, ended, input.json());
+          starts.continueAsNew(run, ended, input.json());
         }
-        if (!ended.handsOnChildren()) {
+        if (!ended.transfersChildren()) {
           signals.closeChildren(run);
         }
       }
       case Outcome.Cancelled _ -> {
         if (c.branch().equals(BranchPath.MAIN)) {
-          run.asks(run.asks().heard());
-          writer.giveUpTurns(run);
+          run.asks(run.asks().withCancelObserved());
+          writer.abandonParkedWaiters(run);
         }
       }
       case Outcome.EffectDone _, Outcome.Computed _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _,
@@ -406,18 +406,18 @@ public final class Applier {
     }
   }
 
-  private void intent(Command.Intent i) {
-    OpenRun run = writer.open(i.slot(), i.run());
-    Applied.@Nullable Reason broken = admit(run, i.branch(), i.author(), i.base(), i.position());
-    if (broken == null && run != null && !intentFree(run.branch(i.branch()))) {
-      broken = Applied.Reason.INTENT_HELD;
+  private void applyIntent(Command.Intent i) {
+    OpenRun run = writer.openRun(i.slot(), i.run());
+    Applied.@Nullable RejectionReason violation = checkFenceAndChain(run, i.branch(), i.author(), i.base(), i.position());
+    if (violation == null && run != null && !intentFree(run.branch(i.branch()))) {
+      violation = Applied.RejectionReason.INTENT_HELD;
     }
-    if (broken != null || run == null) {
-      reject(i.run(), i.branch(), i.author(), i.position(), broken);
+    if (violation != null || run == null) {
+      reject(i.run(), i.branch(), i.author(), i.position(), violation);
       return;
     }
-    writer.touch(run);
-    run.branch(i.branch(), run.branch(i.branch()).withIntent(i.author(), i.position()));
+    writer.recordChangeAndWake(run);
+    run.setBranch(i.branch(), run.branch(i.branch()).withIntent(i.author(), i.position()));
     writer.events.add(new Applied.IntentHeld(run.info, i.branch(), i.author(), i.position()));
   }
 
@@ -425,18 +425,18 @@ public final class Applier {
    * Stores an effect's progress outside the journal, if it comes from the current epoch and the attempt has no outcome
    * yet.
    */
-  private void progress(Command.Progress p) {
-    OpenRun run = writer.open(p.slot(), p.run());
+  private void recordProgress(Command.Progress p) {
+    OpenRun run = writer.openRun(p.slot(), p.run());
     if (run != null
-        && p.term() == epoch(run)
-        && run.knows(p.branch())
+        && p.epoch() == epoch(run)
+        && run.hasBranch(p.branch())
         && run.branch(p.branch()).next() == p.position()) {
-      writer.batch.put(keys.progress(p.slot(), p.run(), p.branch()), Stored.progress(p.first(), p.json()));
-      writer.events.add(new Applied.Reported(p.run(), p.branch(), writer.clockMs()));
+      writer.batch.put(keys.progress(p.slot(), p.run(), p.branch()), RecordCodec.encodeProgress(p.first(), p.json()));
+      writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));
     }
   }
 
-  private void diverged(Command.Diverged d) {
+  private void recordDivergence(Command.Diverged d) {
     int slot = KeyLayout.slot(d.workflowId());
     boolean known = writer.info(slot, d.run()) != null;
     if (known) {
@@ -445,27 +445,27 @@ public final class Applier {
           keys.divergence(slot, d.run(), d.divergence().node()), WireCodec.encode(d.divergence()).toByteArray());
     }
     writer.events.add(
-        new Applied.Requested(
-            d.workflowId(), d.requestId(), known ? Applied.Reception.ACCEPTED : Applied.Reception.NO_RUN));
+        new Applied.RequestHandled(
+            d.workflowId(), d.requestId(), known ? Applied.RequestStatus.ACCEPTED : Applied.RequestStatus.NO_RUN));
   }
 
   /**
    * Puts a waiting run to sleep, unless it has changed since it was seen waiting; its threads must then process that
    * change. The command may be repeated, because the proposer may not know yet that the run is sleeping.
    */
-  private void rest(Command.Rest r) {
-    OpenRun run = writer.open(r.slot(), r.run());
+  private void putToSleep(Command.Sleep r) {
+    OpenRun run = writer.openRun(r.slot(), r.run());
     if (run != null
-        && !writer.waits(run)
-        && r.term() == epoch(run)
+        && !writer.isQueued(run)
+        && r.epoch() == epoch(run)
         && r.revision() == run.revision()
-        && queues.places().sleeps(run, r.holder(), r.places())) {
-      writer.rest(run, r.wakeMs(), r.activities());
+        && queues.permits().tryPark(run, r.holder(), r.permitRequests())) {
+      writer.putToSleep(run, r.wakeMs(), r.activities());
       // A run with a pending permit request may be woken at any moment, so it keeps its own permit.
-      if (r.places().isEmpty()) {
-        queues.rests(run.info, r.wakeMs(), r.activities());
+      if (r.permitRequests().isEmpty()) {
+        queues.releasePermitIfLongSleep(run.info, r.wakeMs(), r.activities());
       } else {
-        writer.events.add(new Applied.TurnsKept(r.run(), r.holder(), r.places()));
+        writer.events.add(new Applied.WaitersParked(r.run(), r.holder(), r.permitRequests()));
       }
     }
   }
@@ -477,21 +477,21 @@ public final class Applier {
    * table.
    */
   private long epoch(OpenRun run) {
-    return writer.owners.inForce() ? writer.owners.epoch(run.info.ownerSlot()) : writer.entryTerm;
+    return writer.owners.isInEffect() ? writer.owners.epoch(run.info.ownerSlot()) : writer.entryTerm;
   }
 
-  private Applied.@Nullable Reason admit(
+  private Applied.@Nullable RejectionReason checkFenceAndChain(
       @Nullable OpenRun run, BranchPath branch, Author author, long base, long position) {
-    if (run == null || writer.waits(run)) {
-      return Applied.Reason.NOT_OPEN;
+    if (run == null || writer.isQueued(run)) {
+      return Applied.RejectionReason.NOT_OPEN;
     }
     if (!fence(author, epoch(run))) {
-      return Applied.Reason.FENCE;
+      return Applied.RejectionReason.FENCE;
     }
-    if (!run.knows(branch)) {
-      return Applied.Reason.CHAIN;
+    if (!run.hasBranch(branch)) {
+      return Applied.RejectionReason.CHAIN;
     }
-    return chain(run.branch(branch), author, base, position) ? null : Applied.Reason.CHAIN;
+    return chain(run.branch(branch), author, base, position) ? null : Applied.RejectionReason.CHAIN;
   }
 
   /**
@@ -522,9 +522,9 @@ public final class Applier {
    * Checks that there is at least one outcome, that an end comes last and in the right branch, and that every received
    * signal is in the inbox. Returns the violation, or null.
    */
-  private Applied.@Nullable Reason inspect(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
+  private Applied.@Nullable RejectionReason validateOutcomes(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
     if (outcomes.isEmpty()) {
-      return Applied.Reason.MALFORMED;
+      return Applied.RejectionReason.MALFORMED;
     }
     for (int i = 0; i < outcomes.size(); i++) {
       Outcome outcome = outcomes.get(i);
@@ -532,10 +532,10 @@ public final class Applier {
       boolean main = branch.equals(BranchPath.MAIN);
       if (outcome instanceof Outcome.Ended && !(last && main)
           || outcome instanceof Outcome.BranchEnded && (!last || main)) {
-        return Applied.Reason.MALFORMED;
+        return Applied.RejectionReason.MALFORMED;
       }
-      if (outcome instanceof Outcome.Received received && !signals.waits(run, received.entry().sequence())) {
-        return Applied.Reason.NO_SIGNAL;
+      if (outcome instanceof Outcome.Received received && !signals.isPending(run, received.entry().sequence())) {
+        return Applied.RejectionReason.NO_SIGNAL;
       }
     }
     return null;
@@ -558,30 +558,30 @@ public final class Applier {
       String clusterId) {
     public static final Meta EMPTY = new Meta(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
 
-    Meta applied(SnapshotMetadata changed) {
+    Meta withApplied(SnapshotMetadata changed) {
       return new Meta(format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
     }
 
     /** Advances the group's clock, which stays monotonic even if leaders' clocks differ or go backwards. */
-    Meta clock(long timeMs) {
+    Meta withClockAdvanced(long timeMs) {
       return timeMs <= clockMs
           ? this
           : new Meta(format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
     }
 
     /** Counts a new open run, which takes the next run number. */
-    public Meta begun() {
+    public Meta withRunStarted() {
       return new Meta(format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
     }
 
     /** Adds these differences to the run counts. */
-    public Meta more(long open, long ended, long asleep) {
+    public Meta plusRuns(long open, long ended, long asleep) {
       return new Meta(
           format, applied, clockMs, nextRun, openRuns + open, endedRuns + ended, asleepRuns + asleep, clusterId);
     }
 
     /** Raises the format, and sets the cluster ID if there is none yet. */
-    public Meta raised(int higher, String id) {
+    public Meta withFormat(int higher, String id) {
       return new Meta(
           higher, applied, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId.isEmpty() ? id : clusterId);
     }
@@ -591,7 +591,7 @@ public final class Applier {
      *
      * @param otherId replaces the cluster ID, if there is one; null to keep it
      */
-    public Meta founding(ConfState members, @Nullable String otherId) {
+    public Meta forRestoredCluster(ConfState members, @Nullable String otherId) {
       return new Meta(
           format,
           new SnapshotMetadata(applied.index(), applied.term(), members),

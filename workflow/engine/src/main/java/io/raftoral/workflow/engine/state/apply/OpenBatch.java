@@ -28,49 +28,49 @@ public final class OpenBatch {
   static final long MAX_BYTES = 384 << 10;
 
   /** The number of batches that are written immediately after a read. */
-  static final int AFTER_A_READ = 4;
+  static final int EAGER_BATCHES_AFTER_READ = 4;
 
   /**
    * Bound during a scan of the store. A read nested in a scan need not be newer than the scan, and must not wait for
    * the lock. That could deadlock: the lock holder may be waiting for a thread that closes the store, which in turn
    * waits for the scan.
    */
-  private static final ScopedValue<OpenBatch> WALKS = ScopedValue.newInstance();
+  private static final ScopedValue<OpenBatch> IN_SCAN = ScopedValue.newInstance();
 
   private final Applier applier;
   private final StateStore store;
-  private final Consumer<StorageException> unwritable;
-  private final AtomicBoolean wasUnwritable = new AtomicBoolean();
+  private final Consumer<StorageException> onWriteFailure;
+  private final AtomicBoolean writeFailureReported = new AtomicBoolean();
 
   /**
    * Held for longer than most short locks. A virtual thread that queued for it and then waited for a carrier would
    * stall the apply thread.
    */
-  private final ShortLock lock = ShortLock.first();
+  private final ShortLock lock = ShortLock.outer();
 
   /** Whether the store lacks applied changes that other threads may already know about. */
-  private volatile boolean isAhead;
+  private volatile boolean isDirty;
 
   private volatile boolean wasRead;
 
   // Guarded by the lock.
 
   /** Whether an entry is partially applied. The batch must never be written in that state. */
-  private boolean isTorn;
+  private boolean isPartiallyApplied;
 
-  private long bytes;
+  private long pendingBytes;
   private int eagerBatches;
 
   /**
    * Creates the batch for an applier that writes to {@code store}.
    *
-   * @param unwritable called once if a reader fails to write the batch; the node must then stop, even if no further
+   * @param onWriteFailure called once if a reader fails to write the batch; the node must then stop, even if no further
    *     entry arrives
    */
-  public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> unwritable) {
+  public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> onWriteFailure) {
     this.applier = applier;
     this.store = store;
-    this.unwritable = unwritable;
+    this.onWriteFailure = onWriteFailure;
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
@@ -79,20 +79,20 @@ public final class OpenBatch {
    * {@linkplain Applier#apply Applies} entries.
    *
    * @param sizeBytes the total size of their commands
-   * @param atOnce whether to force a write before returning
+   * @param forceWrite whether to force a write before returning
    */
-  public List<Applied> apply(List<Committed> entries, long sizeBytes, boolean atOnce) {
+  public List<Applied> apply(List<Committed> entries, long sizeBytes, boolean forceWrite) {
     try (ShortLock _ = lock.hold()) {
-      isTorn = true;
-      List<Applied> events = applier.gather(entries);
-      isTorn = false;
-      isAhead = true;
-      bytes += sizeBytes;
+      isPartiallyApplied = true;
+      List<Applied> events = applier.applyToBatch(entries);
+      isPartiallyApplied = false;
+      isDirty = true;
+      pendingBytes += sizeBytes;
       if (wasRead) {
         wasRead = false;
-        eagerBatches = AFTER_A_READ;
+        eagerBatches = EAGER_BATCHES_AFTER_READ;
       }
-      if (atOnce || eagerBatches > 0) {
+      if (forceWrite || eagerBatches > 0) {
         eagerBatches = Math.max(0, eagerBatches - 1);
         write();
       }
@@ -103,7 +103,7 @@ public final class OpenBatch {
   /** Writes the batch if it is large. Call this after notifying the threads that wait for the last entries. */
   public void writeIfLarge() {
     try (ShortLock _ = lock.hold()) {
-      if (bytes >= MAX_BYTES || applier.hasGatheredMuch()) {
+      if (pendingBytes >= MAX_BYTES || applier.isBatchLarge()) {
         write();
       }
     }
@@ -117,23 +117,23 @@ public final class OpenBatch {
    * @throws StorageException if the write fails, or the applier has failed
    */
   public void write() {
-    if (!isAhead) {
+    if (!isDirty) {
       return;
     }
     try (ShortLock _ = lock.hold()) {
-      if (isAhead && isTorn) {
+      if (isDirty && isPartiallyApplied) {
         throw new StorageException(StorageException.Kind.CLOSED, "the state is closed, since an entry of the log could not be applied");
       }
-      if (isAhead) {
+      if (isDirty) {
         applier.write();
-        bytes = 0;
-        isAhead = false;
+        pendingBytes = 0;
+        isDirty = false;
       }
     }
   }
 
   /** Whether the calling thread is currently applying entries or writing the batch. */
-  public boolean isInUseHere() {
+  public boolean isHeldByCurrentThread() {
     return lock.isHeldByCurrentThread();
   }
 
@@ -147,40 +147,40 @@ public final class OpenBatch {
    * thread and may throw a different one.
    */
   public StateStore store(Consumer<StorageException> failed) {
-    return new Current(failed);
+    return new UpToDateStore(failed);
   }
 
-  private final class Current implements StateStore {
-    private final Consumer<StorageException> failed;
+  private final class UpToDateStore implements StateStore {
+    private final Consumer<StorageException> onReadFailure;
 
-    Current(Consumer<StorageException> failed) {
-      this.failed = failed;
+    UpToDateStore(Consumer<StorageException> failed) {
+      this.onReadFailure = failed;
     }
 
-    private void catchUp() {
+    private void writePending() {
       if (!wasRead) {
         wasRead = true;
       }
-      if (!isAhead || WALKS.isBound()) {
+      if (!isDirty || IN_SCAN.isBound()) {
         return;
       }
       try {
         OpenBatch.this.write();
       } catch (StorageException e) {
         // A closed store needs no report: it was closed on purpose or after a known failure.
-        if (e.kind() != StorageException.Kind.CLOSED && !wasUnwritable.getAndSet(true)) {
-          unwritable.accept(e);
+        if (e.kind() != StorageException.Kind.CLOSED && !writeFailureReported.getAndSet(true)) {
+          onWriteFailure.accept(e);
         }
         throw e;
       }
     }
 
-    private void walk(Runnable walk) {
+    private void runScan(Runnable walk) {
       try {
-        catchUp();
-        ScopedValue.where(WALKS, OpenBatch.this).run(walk);
+        writePending();
+        ScopedValue.where(IN_SCAN, OpenBatch.this).run(walk);
       } catch (StorageException e) {
-        failed.accept(e);
+        onReadFailure.accept(e);
         throw e;
       }
     }
@@ -188,38 +188,38 @@ public final class OpenBatch {
     @Override
     public byte @Nullable [] get(byte[] key) {
       try {
-        catchUp();
+        writePending();
         return store.get(key);
       } catch (StorageException e) {
-        failed.accept(e);
+        onReadFailure.accept(e);
         throw e;
       }
     }
 
     @Override
     public void scan(byte[] from, byte[] to, Visitor visitor) {
-      walk(() -> store.scan(from, to, visitor));
+      runScan(() -> store.scan(from, to, visitor));
     }
 
     @Override
     public void scanBackwards(byte[] from, byte[] to, Visitor visitor) {
-      walk(() -> store.scanBackwards(from, to, visitor));
+      runScan(() -> store.scanBackwards(from, to, visitor));
     }
 
     @Override
     public void leap(byte[] from, byte[] to, Leaper visitor) {
-      walk(() -> store.leap(from, to, visitor));
+      runScan(() -> store.leap(from, to, visitor));
     }
 
     @Override
     public View view() {
-      catchUp();
+      writePending();
       return store.view();
     }
 
     @Override
     public void flush() {
-      catchUp();
+      writePending();
       store.flush();
     }
 

@@ -14,23 +14,23 @@ final class RunDeletion {
   private RunDeletion() {}
 
   static void apply(StateWriter writer, Command.Delete command) {
-    writer.events.add(new Applied.Requested(command.workflowId(), command.requestId(), delete(writer, command)));
+    writer.events.add(new Applied.RequestHandled(command.workflowId(), command.requestId(), delete(writer, command)));
   }
 
-  private static Applied.Reception delete(StateWriter writer, Command.Delete command) {
+  private static Applied.RequestStatus delete(StateWriter writer, Command.Delete command) {
     RunInfo info = writer.info(command.workflowId(), command.run());
     if (info == null) {
-      return Applied.Reception.KNOWN;
+      return Applied.RequestStatus.KNOWN;
     }
-    if (writer.open(info) != null) {
-      return Applied.Reception.STILL_OPEN;
+    if (writer.openRun(info) != null) {
+      return Applied.RequestStatus.STILL_OPEN;
     }
-    List<Command.Ref> run = List.of(new Command.Ref(info.run(), info.slot()));
-    List<Long> removed = writer.forget(new Command.Forget(command.timeMs(), Long.MAX_VALUE, true, run, List.of()));
+    List<Command.RunRef> run = List.of(new Command.RunRef(info.run(), info.slot()));
+    List<Long> removed = writer.deleteExpiredRuns(new Command.RemoveFinished(command.timeMs(), Long.MAX_VALUE, true, run, List.of()));
     if (removed.isEmpty()) {
-      return writer.hasFamily(info) ? Applied.Reception.HOLDS_CHILDREN : Applied.Reception.AWAITED;
+      return writer.hasInheritedChildren(info) ? Applied.RequestStatus.HOLDS_CHILDREN : Applied.RequestStatus.AWAITED;
     }
     writer.events.add(new Applied.Removed(removed));
-    return Applied.Reception.ACCEPTED;
+    return Applied.RequestStatus.ACCEPTED;
   }
 }

@@ -24,12 +24,12 @@ final class RunTimeouts {
   }
 
   /** The timeout to store with a new run. */
-  long stored(long timeoutMs) {
+  long timeoutToStore(long timeoutMs) {
     return writer.meta.format() < Format.FOURTH ? Origin.NO_DEADLINE : timeoutMs;
   }
 
   /** The timeout to store with a run that continues or restarts {@code run}. */
-  long inherited(RunInfo run) {
+  long inheritedTimeoutMs(RunInfo run) {
     Origin origin = run.origin();
     if (writer.meta.format() < Format.FOURTH || origin.timeoutMs() != Origin.NO_DEADLINE) {
       return origin.timeoutMs();
@@ -37,13 +37,13 @@ final class RunTimeouts {
     if (origin.queued() != null) {
       return origin.queued().timeoutMs();
     }
-    return origin.deadlineMs() == Origin.NO_DEADLINE ? Origin.NO_DEADLINE : recovered(run);
+    return origin.deadlineMs() == Origin.NO_DEADLINE ? Origin.NO_DEADLINE : recoverTimeoutMs(run);
   }
 
   /** Derives the timeout from the deadline and the start time of the oldest run that is still there. It is never too long. */
-  private long recovered(RunInfo run) {
+  private long recoverTimeoutMs(RunInfo run) {
     RunInfo oldest = run;
-    for (int i = 0; i < MAX_PREDECESSORS && oldest.origin().previous() != Origin.NOBODY; i++) {
+    for (int i = 0; i < MAX_PREDECESSORS && oldest.origin().previous() != Origin.NO_RUN; i++) {
       RunInfo previous = writer.info(oldest.slot(), oldest.origin().previous());
       if (previous == null) {
         break;
@@ -54,9 +54,9 @@ final class RunTimeouts {
   }
 
   /** The deadline of a restarted run that does not wait in a queue. The timeout starts when what is left of a start delay has passed. */
-  long deadlineMs(Origin origin, Command.Restart restart) {
+  long restartDeadlineMs(Origin origin, Command.Restart restart) {
     long delayLeftMs = 0;
-    List<ByteString> main = origin.delayMs() == 0 ? List.of() : restart.parts().getFirst().outcomes();
+    List<ByteString> main = origin.delayMs() == 0 ? List.of() : restart.prefixes().getFirst().outcomes();
     if (!main.isEmpty() && Outcome.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
       delayLeftMs = Math.max(0, delay.deadlineMs() - writer.clockMs());
     }

@@ -30,7 +30,7 @@ final class ScheduleState {
   static final int MAX_SCHEDULES = 10_000;
 
   /** The maximum number of due times that a schedule buffers while its previous run is open. */
-  static final int MAX_WAITING = 1_000;
+  static final int MAX_BUFFERED = 1_000;
 
   private final StateWriter writer;
   private final Signals signals;
@@ -52,7 +52,7 @@ final class ScheduleState {
     }
     writer.put(writer.keys.schedule(id), after.encode().toByteArray());
     String zone = after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "";
-    writer.events.add(new Applied.Rescheduled(id, zone, after.progress().isFailing(), missingQueue(after)));
+    writer.events.add(new Applied.ScheduleChanged(id, zone, after.progress().isFailing(), missingQueue(after)));
   }
 
   /** The name of the schedule's queue if that does not exist, otherwise empty. */
@@ -66,35 +66,35 @@ final class ScheduleState {
       writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
     }
     writer.delete(writer.keys.schedule(schedule.id()));
-    writer.events.add(new Applied.Rescheduled(schedule.id(), "", false, ""));
+    writer.events.add(new Applied.ScheduleChanged(schedule.id(), "", false, ""));
   }
 
   void create(Command.CreateSchedule c) {
     Schedule wanted = c.schedule();
     Schedule known = writer.schedule(wanted.id());
-    Applied.Reception reception;
+    Applied.RequestStatus status;
     if (known != null && known.sameAs(wanted)) {
-      reception = Applied.Reception.KNOWN;
-    } else if (!c.seen().isEmpty() && (known == null || !known.isAs(c.seen(), false))) {
-      reception = Applied.Reception.SCHEDULE_CHANGED;
+      status = Applied.RequestStatus.KNOWN;
+    } else if (!c.expectedRevision().isEmpty() && (known == null || !known.isAs(c.expectedRevision(), false))) {
+      status = Applied.RequestStatus.SCHEDULE_CHANGED;
     } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(wanted).isEmpty()) {
-      reception = Applied.Reception.QUEUE_GONE;
+      status = Applied.RequestStatus.QUEUE_GONE;
     } else if (known != null && c.replace()) {
-      put(known, changed(known, wanted));
-      reception = Applied.Reception.ACCEPTED;
+      put(known, redefine(known, wanted));
+      status = Applied.RequestStatus.ACCEPTED;
     } else if (known != null) {
-      reception = Applied.Reception.SCHEDULE_TAKEN;
+      status = Applied.RequestStatus.SCHEDULE_TAKEN;
     } else if (count() >= MAX_SCHEDULES) {
-      reception = Applied.Reception.TOO_MANY_SCHEDULES;
+      status = Applied.RequestStatus.TOO_MANY_SCHEDULES;
     } else {
-      put(null, wanted.with(passed(wanted.progress(), c.timeMs())));
-      reception = Applied.Reception.ACCEPTED;
+      put(null, wanted.with(withLastDueTime(wanted.progress(), c.timeMs())));
+      status = Applied.RequestStatus.ACCEPTED;
     }
-    writer.events.add(new Applied.Requested(wanted.id(), c.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(wanted.id(), c.requestId(), status));
   }
 
   /** Returns the schedule with its new definition and its existing progress. */
-  private Schedule changed(Schedule known, Schedule wanted) {
+  private Schedule redefine(Schedule known, Schedule wanted) {
     Schedule.Progress before = known.progress();
     Schedule.Progress after = before.versioned(wanted.progress().version());
     boolean keepsTimes = before.paused() || known.timing().equals(wanted.timing()) && known.type().equals(wanted.type());
@@ -124,7 +124,7 @@ final class ScheduleState {
 
   private long count() {
     long[] count = {0};
-    writer.each(writer.keys.schedules(), (key, value) -> count[0]++);
+    writer.forEach(writer.keys.schedules(), (key, value) -> count[0]++);
     return count[0];
   }
 
@@ -134,14 +134,14 @@ final class ScheduleState {
       // Deleting a schedule twice succeeds twice.
       boolean done = c.action() == Command.ScheduleAction.DELETE;
       writer.events.add(
-          new Applied.Requested(
-              c.id(), c.requestId(), done ? Applied.Reception.KNOWN : Applied.Reception.NO_SCHEDULE));
+          new Applied.RequestHandled(
+              c.id(), c.requestId(), done ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
       return;
     }
     Schedule.Progress progress = schedule.progress();
-    if (!schedule.isAs(c.seen(), c.action() == Command.ScheduleAction.BACKFILL)) {
-      Applied.Reception reception = isDone(c, schedule) ? Applied.Reception.KNOWN : Applied.Reception.SCHEDULE_CHANGED;
-      writer.events.add(new Applied.Requested(c.id(), c.requestId(), reception));
+    if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BACKFILL)) {
+      Applied.RequestStatus status = isAlreadyApplied(c, schedule) ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.SCHEDULE_CHANGED;
+      writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), status));
       return;
     }
     switch (c.action()) {
@@ -149,7 +149,7 @@ final class ScheduleState {
       case RESUME -> {
         if (progress.paused()) {
           Schedule.Progress resumed = progress.pause(false).due(c.nextMs()).versioned(c.version());
-          put(schedule, schedule.with(passed(resumed, c.timeMs())));
+          put(schedule, schedule.with(withLastDueTime(resumed, c.timeMs())));
         }
       }
       case DELETE -> remove(schedule);
@@ -161,11 +161,11 @@ final class ScheduleState {
         put(schedule, now);
       }
     }
-    writer.events.add(new Applied.Requested(c.id(), c.requestId(), Applied.Reception.ACCEPTED));
+    writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
   }
 
   /** Whether the change is already in effect, as when a client retries after a lost response. */
-  private boolean isDone(Command.ChangeSchedule c, Schedule schedule) {
+  private boolean isAlreadyApplied(Command.ChangeSchedule c, Schedule schedule) {
     return switch (c.action()) {
       case PAUSE -> schedule.progress().paused();
       case RESUME -> !schedule.progress().paused();
@@ -175,26 +175,26 @@ final class ScheduleState {
               .allMatch(
                   timeMs ->
                       schedule.progress().waiting().contains(timeMs)
-                          || writer.info(RunInfo.idOf(schedule.id(), Instant.ofEpochMilli(timeMs))) != null);
+                          || writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs))) != null);
     };
   }
 
   /** Advances a due schedule and starts a run, subject to its catch-up window and overlap policy. */
-  void due(Command.ScheduleDue d) {
+  void applyDue(Command.ScheduleDue d) {
     Schedule schedule = writer.schedule(d.id());
     if (schedule == null || schedule.progress().nextMs() != d.dueMs() || writer.clockMs() < d.dueMs()) {
       return;
     }
     Schedule moved =
-        schedule.with(passed(schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
+        schedule.with(withLastDueTime(schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
     boolean missed = writer.clockMs() - d.dueMs() > schedule.catchUpMs();
-    put(schedule, missed ? moved.with(moved.progress().skipped(1 + d.leftOut())) : fire(moved, d.dueMs()));
+    put(schedule, missed ? moved.with(moved.progress().skipped(1 + d.missedCount())) : fire(moved, d.dueMs()));
   }
 
   /**
    * Records the last elapsed due time, except in format 1: it has no such field, and all nodes must store the same.
    */
-  private Schedule.Progress passed(Schedule.Progress progress, long passedMs) {
+  private Schedule.Progress withLastDueTime(Schedule.Progress progress, long passedMs) {
     return writer.meta.format() == Format.FIRST ? progress : progress.passed(passedMs);
   }
 
@@ -207,63 +207,63 @@ final class ScheduleState {
   }
 
   private Schedule fire(Schedule schedule, long atMs) {
-    OpenRun running = running(schedule);
+    OpenRun running = openRun(schedule);
     Schedule.Progress progress = schedule.progress();
     if (running == null && progress.waiting().isEmpty()) {
-      return begin(schedule, atMs);
+      return startRun(schedule, atMs);
     }
     return switch (schedule.overlap()) {
       case SKIP -> schedule.with(progress.skipped(1));
-      case ALLOW -> begin(schedule, atMs);
+      case ALLOW -> startRun(schedule, atMs);
       case BUFFER_ONE -> schedule.with(progress.waiting().isEmpty() ? progress.waits(atMs) : progress.skipped(1));
-      case BUFFER_ALL -> queue(schedule, atMs);
+      case BUFFER_ALL -> buffer(schedule, atMs);
       case CANCEL_OTHER -> {
         if (running != null) {
-          signals.askToEnd(running, "schedule " + schedule.id() + " starts the next run");
+          signals.requestCancel(running, "schedule " + schedule.id() + " starts the next run");
         }
         yield schedule.with(progress.skipped(progress.waiting().size()).waiting(List.of(atMs)));
       }
       case TERMINATE_OTHER -> {
         if (running != null) {
-          signals.stop(running, RunStatus.TERMINATED, "schedule " + schedule.id() + " starts the next run");
+          signals.endAndCloseChildren(running, RunStatus.TERMINATED, "schedule " + schedule.id() + " starts the next run");
         }
-        yield begin(schedule, atMs);
+        yield startRun(schedule, atMs);
       }
     };
   }
 
   private Schedule backfill(Schedule schedule, long atMs) {
-    boolean free = running(schedule) == null && schedule.progress().waiting().isEmpty();
-    return free || schedule.overlap() == OverlapPolicy.ALLOW ? begin(schedule, atMs) : queue(schedule, atMs);
+    boolean free = openRun(schedule) == null && schedule.progress().waiting().isEmpty();
+    return free || schedule.overlap() == OverlapPolicy.ALLOW ? startRun(schedule, atMs) : buffer(schedule, atMs);
   }
 
-  private static Schedule queue(Schedule schedule, long atMs) {
+  private static Schedule buffer(Schedule schedule, long atMs) {
     Schedule.Progress progress = schedule.progress();
-    return schedule.with(progress.waiting().size() < MAX_WAITING ? progress.waits(atMs) : progress.skipped(1));
+    return schedule.with(progress.waiting().size() < MAX_BUFFERED ? progress.waits(atMs) : progress.skipped(1));
   }
 
-  private @Nullable OpenRun running(Schedule schedule) {
+  private @Nullable OpenRun openRun(Schedule schedule) {
     RunInfo last =
         schedule.progress().lastWorkflowId().isEmpty() ? null : writer.info(schedule.progress().lastWorkflowId());
-    return last == null ? null : writer.open(last);
+    return last == null ? null : writer.openRun(last);
   }
 
   /** Starts the run for a due time, unless it already exists. */
-  private Schedule begin(Schedule schedule, long atMs) {
-    String id = RunInfo.idOf(schedule.id(), Instant.ofEpochMilli(atMs));
+  private Schedule startRun(Schedule schedule, long atMs) {
+    String id = RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(atMs));
     if (writer.info(id) != null) {
       return schedule;
     }
     RunInfo.Origin origin = RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
     QueueEntry queue = schedule.queue();
     // First remove runs that just ended from their queues, so that they do not cause this one to be rejected.
-    queues.leaveEnded();
+    queues.releaseEndedRuns();
     if (queue == null) {
-      writer.begin(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
-    } else if (queues.refusal(queue) == null) {
-      RunInfo.Queued place = queues.ticket(queue, RunInfo.Origin.NO_DEADLINE);
-      queues.enter(
-          writer.create(id, schedule.type(), schedule.progress().version(), schedule.input(), origin.withQueued(place)), place);
+      writer.startRun(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
+    } else if (queues.rejectionReason(queue) == null) {
+      RunInfo.Queued queued = queues.allocateTicket(queue, RunInfo.Origin.NO_DEADLINE);
+      queues.enqueue(
+          writer.createRun(id, schedule.type(), schedule.progress().version(), schedule.input(), origin.withQueued(queued)), queued);
     } else {
       return schedule.with(schedule.progress().skipped(1));
     }
@@ -271,7 +271,7 @@ final class ScheduleState {
   }
 
   /** Records how a scheduled run ended. Formats before 3 have no field for this. */
-  private Schedule ended(Schedule schedule, RunInfo run) {
+  private Schedule recordEnd(Schedule schedule, RunInfo run) {
     RunHead head = writer.headOrNull(run.slot(), run.run());
     Instant due = run.dueTime().orElse(null);
     return writer.meta.format() < Format.THIRD || head == null || due == null
@@ -280,19 +280,19 @@ final class ScheduleState {
   }
 
   /** Records the ends of scheduled runs and starts buffered runs. */
-  void ended(List<RunInfo> runs) {
+  void onRunsEnded(List<RunInfo> runs) {
     for (RunInfo run : runs) {
       Schedule schedule = writer.schedule(run.origin().schedule());
       if (schedule == null) {
         continue;
       }
-      Schedule now = ended(schedule, run);
+      Schedule now = recordEnd(schedule, run);
       boolean moved = !now.equals(schedule);
       // A due time whose workflow ID is in use starts nothing, and must not block later ones.
-      while (running(now) == null && !now.progress().waiting().isEmpty()) {
+      while (openRun(now) == null && !now.progress().waiting().isEmpty()) {
         List<Long> waiting = new ArrayList<>(now.progress().waiting());
         long atMs = waiting.removeFirst();
-        now = begin(now.with(now.progress().waiting(waiting)), atMs);
+        now = startRun(now.with(now.progress().waiting(waiting)), atMs);
         moved = true;
       }
       if (moved) {

@@ -5,14 +5,14 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RequestPrint;
+import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * as long as the run is retained. This replaces client sessions: there is nothing to open, renew or lose.
  *
  * <p>After continue-as-new, the next run recognizes all requests of its direct predecessor. In addition, the newest
- * {@value #MAX_CARRIED} requests of the last {@value #CARRIED_MS} ms are copied from run to run. A workflow that
+ * {@value #MAX_CARRIED_REQUESTS} requests of the last {@value #REQUEST_CARRY_OVER_MS} ms are copied from run to run. A workflow that
  * continues every few milliseconds therefore neither forgets a request that is still being retried nor accumulates
  * requests forever.
  */
@@ -43,10 +43,10 @@ public final class Signals {
   static final int MAX_PENDING = 10_000;
 
   /** How long request IDs are copied from run to run, on the group's clock. Longer than any client retries. */
-  static final long CARRIED_MS = 600_000;
+  static final long REQUEST_CARRY_OVER_MS = 600_000;
 
   /** The maximum number of request IDs that are copied to the next run. */
-  static final int MAX_CARRIED = 1_000;
+  static final int MAX_CARRIED_REQUESTS = 1_000;
 
   private final StateWriter writer;
 
@@ -57,40 +57,40 @@ public final class Signals {
   // -------------------------------------------------------------------------------------------- requests
 
   /** Whether a request was already applied to a run or to its predecessor. */
-  boolean knows(RunInfo info, String requestId) {
+  boolean isKnownRequest(RunInfo info, String requestId) {
     return writer.request(info, requestId).known();
   }
 
   /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
-  Applied.Reception again(RunInfo info, String requestId, int print) {
-    return RequestPrint.differ(writer.request(info, requestId).print(), print) ? Applied.Reception.REUSED : Applied.Reception.KNOWN;
+  Applied.RequestStatus classifyDuplicate(RunInfo info, String requestId, int fingerprint) {
+    return RequestFingerprint.differ(writer.request(info, requestId).fingerprint(), fingerprint) ? Applied.RequestStatus.REUSED : Applied.RequestStatus.KNOWN;
   }
 
   /** Whether the target run has been replaced by a run that does not continue it. */
-  private boolean isReplaced(RunInfo newest, long meant) {
-    return meant != Command.ANY_RUN && !writer.continues(newest, meant);
+  private boolean isReplaced(RunInfo newest, long targetRun) {
+    return targetRun != Command.ANY_RUN && !writer.isContinuationOf(newest, targetRun);
   }
 
   /** Records that a request was applied to a run. {@code deed} is its audit entry, or null. */
-  void remember(RunInfo info, String requestId, Stored.@Nullable Deed deed, int print) {
-    int kept = writer.meta.format() >= Format.THIRD ? print : RequestPrint.UNKNOWN;
-    put(info, requestId, new Stored.Request(writer.clockMs(), Stored.Request.HERE, null, deed, kept));
+  void recordRequest(RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
+    int kept = writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
+    put(info, requestId, new RecordCodec.RequestRecord(writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, kept));
   }
 
-  private void put(RunInfo info, String requestId, Stored.Request request) {
-    writer.put(writer.keys.request(info.slot(), info.run(), requestId), Stored.request(request));
+  private void put(RunInfo info, String requestId, RecordCodec.RequestRecord request) {
+    writer.put(writer.keys.request(info.slot(), info.run(), requestId), RecordCodec.request(request));
   }
 
   /** Copies the recent request IDs of a run to its successor. */
-  void carryRequests(RunInfo from, RunInfo to) {
-    TreeMap<String, Stored.Request> known = new TreeMap<>();
-    writer.each(
+  void copyRecentRequests(RunInfo from, RunInfo to) {
+    TreeMap<String, RecordCodec.RequestRecord> known = new TreeMap<>();
+    writer.forEach(
         writer.keys.requests(from.slot(), from.run()),
-        (key, value) -> known.put(KeyLayout.name(key), Stored.request(value).heldBy(from.run())));
-    List<Map.Entry<String, Stored.Request>> recent = new ArrayList<>(known.entrySet());
-    recent.removeIf(request -> request.getValue().appliedMs() < writer.clockMs() - CARRIED_MS);
+        (key, value) -> known.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
+    List<Map.Entry<String, RecordCodec.RequestRecord>> recent = new ArrayList<>(known.entrySet());
+    recent.removeIf(request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
     recent.sort(Comparator.comparingLong(request -> -request.getValue().appliedMs()));
-    for (Map.Entry<String, Stored.Request> request : recent.subList(0, Math.min(MAX_CARRIED, recent.size()))) {
+    for (Map.Entry<String, RecordCodec.RequestRecord> request : recent.subList(0, Math.min(MAX_CARRIED_REQUESTS, recent.size()))) {
       put(to, request.getKey(), request.getValue());
     }
   }
@@ -99,35 +99,35 @@ public final class Signals {
 
   void signal(Command.Signal s) {
     RunInfo info = writer.info(s.workflowId());
-    OpenRun run = info == null ? null : writer.open(info);
-    Applied.Reception reception;
+    OpenRun run = info == null ? null : writer.openRun(info);
+    Applied.RequestStatus status;
     if (info == null) {
-      reception = Applied.Reception.NO_RUN;
-    } else if (knows(info, s.requestId())) {
-      reception = again(info, s.requestId(), RequestPrint.of(s.update(), s.name(), s.value()));
+      status = Applied.RequestStatus.NO_RUN;
+    } else if (isKnownRequest(info, s.requestId())) {
+      status = classifyDuplicate(info, s.requestId(), RequestFingerprint.of(s.update(), s.name(), s.value()));
     } else if (isReplaced(info, s.run())) {
-      reception = Applied.Reception.REPLACED;
+      status = Applied.RequestStatus.REPLACED;
     } else if (run == null) {
-      reception = Applied.Reception.ENDED;
+      status = Applied.RequestStatus.ENDED;
     } else if (run.asks().pending() >= MAX_PENDING) {
-      reception = Applied.Reception.FULL;
+      status = Applied.RequestStatus.FULL;
     } else {
-      writer.touch(run);
+      writer.recordChangeAndWake(run);
       deliver(run, new InboxEntry(0, s.requestId(), s.name(), s.value(), s.update(), s.strict()));
-      if (!s.by().isEmpty()) {
-        remember(info, s.requestId(), Stored.Deed.of(s.update() ? "update" : "signal", s.name(), s.by()), RequestPrint.of(s.update(), s.name(), s.value()));
+      if (!s.requester().isEmpty()) {
+        recordRequest(info, s.requestId(), RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()), RequestFingerprint.of(s.update(), s.name(), s.value()));
       }
-      writer.events.add(new Applied.Changed(info, run.asks()));
-      reception = Applied.Reception.ACCEPTED;
+      writer.events.add(new Applied.RequestsChanged(info, run.asks()));
+      status = Applied.RequestStatus.ACCEPTED;
     }
-    writer.events.add(new Applied.Requested(s.workflowId(), s.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(s.workflowId(), s.requestId(), status));
   }
 
   /** Appends a signal to the run's inbox under the next sequence number. */
   private void deliver(OpenRun run, InboxEntry entry) {
-    run.asks(run.asks().added());
-    writer.put(writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()), Stored.inbox(entry));
-    remember(run.info, entry.requestId(), null, RequestPrint.of(entry.update(), entry.name(), entry.value()));
+    run.asks(run.asks().withSignalAdded());
+    writer.put(writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()), RecordCodec.encodeInbox(entry));
+    recordRequest(run.info, entry.requestId(), null, RequestFingerprint.of(entry.update(), entry.name(), entry.value()));
   }
 
   /** Delivers signals that were sent to an earlier run. */
@@ -136,24 +136,24 @@ public final class Signals {
   }
 
   /** Whether a signal is still in the inbox. */
-  boolean waits(OpenRun run, long sequence) {
+  boolean isPending(OpenRun run, long sequence) {
     return writer.get(writer.keys.inbox(run.info.slot(), run.info.run(), sequence)) != null;
   }
 
   /** Removes a received signal from the inbox. */
-  void received(OpenRun run, long sequence) {
-    run.asks(run.asks().received());
+  void markReceived(OpenRun run, long sequence) {
+    run.asks(run.asks().withSignalReceived());
     writer.delete(writer.keys.inbox(run.info.slot(), run.info.run(), sequence));
   }
 
   /** Stores the response to an update. */
-  void answered(OpenRun run, Outcome.Answered answer) {
-    Stored.Request asked = writer.request(run.info.slot(), run.info.run(), answer.requestId());
+  void recordAnswer(OpenRun run, Outcome.Answered answer) {
+    RecordCodec.RequestRecord asked = writer.request(run.info.slot(), run.info.run(), answer.requestId());
     put(
         run.info,
         answer.requestId(),
-        new Stored.Request(writer.clockMs(), Stored.Request.HERE, answer.result(), asked == null ? null : asked.deed(), asked == null ? RequestPrint.UNKNOWN : asked.print()));
-    writer.events.add(new Applied.Answered(run.info, answer.requestId(), answer.result()));
+        new RecordCodec.RequestRecord(writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, answer.result(), asked == null ? null : asked.audit(), asked == null ? RequestFingerprint.UNKNOWN : asked.fingerprint()));
+    writer.events.add(new Applied.UpdateAnswered(run.info, answer.requestId(), answer.result()));
   }
 
   /**
@@ -162,70 +162,70 @@ public final class Signals {
    *
    * @param reencrypted replaces the values of pending signals, by their numbers in the old run's inbox
    */
-  void carryOver(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
-    carryRequests(from.info, to.info);
-    String cancelReason = from.asks().unheardCancel();
+  void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
+    copyRecentRequests(from.info, to.info);
+    String cancelReason = from.asks().unobservedCancelReason();
     if (cancelReason != null) {
-      askToEnd(to, cancelReason);
+      requestCancel(to, cancelReason);
     }
     for (InboxEntry entry : writer.inbox(from.info)) {
       byte[] value = reencrypted.getOrDefault(entry.sequence(), entry.value());
       deliver(to, new InboxEntry(entry.sequence(), entry.requestId(), entry.name(), value, entry.update(), entry.strict()));
     }
     if (to.asks().pending() > 0) {
-      writer.events.add(new Applied.Changed(to.info, to.asks()));
+      writer.events.add(new Applied.RequestsChanged(to.info, to.asks()));
     }
   }
 
   // -------------------------------------------------------------------------------------------- ending runs
 
   void cancel(Command.Cancel c) {
-    int print = RequestPrint.of(c.terminate() ? "terminate" : "cancel");
+    int fingerprint = RequestFingerprint.of(c.terminate() ? "terminate" : "cancel");
     RunInfo info = writer.info(c.workflowId());
-    OpenRun run = info == null ? null : writer.open(info);
-    Applied.Reception reception;
+    OpenRun run = info == null ? null : writer.openRun(info);
+    Applied.RequestStatus status;
     if (info == null) {
-      reception = Applied.Reception.NO_RUN;
-    } else if (knows(info, c.requestId())) {
+      status = Applied.RequestStatus.NO_RUN;
+    } else if (isKnownRequest(info, c.requestId())) {
       // The first attempt may have ended the run. Its retry must then report success, not that the run has ended.
-      reception = again(info, c.requestId(), print);
+      status = classifyDuplicate(info, c.requestId(), fingerprint);
     } else if (isReplaced(info, c.run())) {
-      reception = Applied.Reception.REPLACED;
+      status = Applied.RequestStatus.REPLACED;
     } else if (run == null) {
-      reception = Applied.Reception.ENDED;
+      status = Applied.RequestStatus.ENDED;
     } else {
-      reception = Applied.Reception.ACCEPTED;
-      remember(info, c.requestId(), Stored.Deed.of(c.terminate() ? "terminate" : "cancel", c.reason(), c.by()), print);
+      status = Applied.RequestStatus.ACCEPTED;
+      recordRequest(info, c.requestId(), RecordCodec.AuditEntry.of(c.terminate() ? "terminate" : "cancel", c.reason(), c.requester()), fingerprint);
       if (c.terminate()) {
-        stop(run, RunStatus.TERMINATED, c.reason());
+        endAndCloseChildren(run, RunStatus.TERMINATED, c.reason());
       } else {
-        askToEnd(run, c.reason());
+        requestCancel(run, c.reason());
       }
     }
-    writer.events.add(new Applied.Requested(c.workflowId(), c.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(c.workflowId(), c.requestId(), status));
   }
 
-  void askToEnd(OpenRun run, String reason) {
-    if (writer.waits(run)) {
+  void requestCancel(OpenRun run, String reason) {
+    if (writer.isQueued(run)) {
       // A queued run has no running code that could observe the cancellation.
-      stop(run, RunStatus.CANCELLED, reason);
+      endAndCloseChildren(run, RunStatus.CANCELLED, reason);
       return;
     }
-    writer.touch(run);
-    run.asks(run.asks().cancel(reason));
-    writer.events.add(new Applied.Changed(run.info, run.asks()));
+    writer.recordChangeAndWake(run);
+    run.asks(run.asks().withCancelRequested(reason));
+    writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
   }
 
   void expire(Command.Expire e) {
-    OpenRun run = writer.open(e.slot(), e.run());
+    OpenRun run = writer.openRun(e.slot(), e.run());
     if (run == null || writer.clockMs() < run.info.origin().deadlineMs()) {
       return;
     }
-    if (!e.undo()) {
-      stop(run, RunStatus.TIMED_OUT, Outcome.Ended.LATE);
+    if (!e.compensate()) {
+      endAndCloseChildren(run, RunStatus.TIMED_OUT, Outcome.Ended.TIMEOUT_REASON);
     } else if (!run.asks().timedOut()) {
-      run.asks(run.asks().late());
-      askToEnd(run, Outcome.Ended.LATE);
+      run.asks(run.asks().withTimedOut());
+      requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
     }
   }
 
@@ -233,7 +233,7 @@ public final class Signals {
    * Ends a run externally and applies its children's parent-close policies. The last journal position records the end,
    * authored by no incarnation.
    */
-  public void stop(OpenRun run, RunStatus status, String reason) {
+  public void endAndCloseChildren(OpenRun run, RunStatus status, String reason) {
     String type =
         switch (status) {
           case TIMED_OUT -> TimeoutException.class.getName();
@@ -246,35 +246,35 @@ public final class Signals {
 
   /** Ends a run externally without affecting its children. */
   void end(OpenRun run, RunStatus status, Result result) {
-    writer.change(run);
+    writer.recordChange(run);
     RunInfo info = run.info;
     Author nobody = new Author(writer.entryTerm, 0);
     long position = run.branch(BranchPath.MAIN).next();
     ByteString outcome = ByteString.copyFrom(new Outcome.Ended(status, result).encode());
-    Stored.put(
+    RecordCodec.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),
-        StepCodec.record(nobody, writer.clockMs(), List.of(outcome), null));
-    run.branch(BranchPath.MAIN, new BranchHead(position + 1, nobody, null, BranchHead.NO_TIMER));
-    run.advanced(1);
-    writer.end(run, status, result, "");
+        StepCodec.journalRecord(nobody, writer.clockMs(), List.of(outcome), null));
+    run.setBranch(BranchPath.MAIN, new BranchHead(position + 1, nobody, null, BranchHead.NO_TIMER));
+    run.addCheckpoints(1);
+    writer.endRun(run, status, result, "");
   }
 
   /** Applies the parent-close policy of each open child of a run that has ended. */
   void closeChildren(OpenRun parent) {
     RunInfo.Origin origin = parent.info.origin();
-    if (parent.mayHaveChildren() || origin.restartOf() != RunInfo.Origin.NOBODY || origin.family() != RunInfo.Origin.NOBODY) {
+    if (parent.mayHaveChildren() || origin.restartOf() != RunInfo.Origin.NO_RUN || origin.family() != RunInfo.Origin.NO_RUN) {
       closeChildren(parent.info);
     }
   }
 
   private void closeChildren(RunInfo parent) {
     TreeMap<Long, Integer> children = new TreeMap<>();
-    writer.each(
+    writer.forEach(
         writer.keys.children(parent.slot(), parent.family()),
         (key, value) -> children.put(KeyLayout.childRun(key), KeyLayout.childSlot(key)));
     long before = parent.origin().restartOf();
-    RunInfo repeated = before == RunInfo.Origin.NOBODY ? null : writer.info(parent.slot(), before);
+    RunInfo repeated = before == RunInfo.Origin.NO_RUN ? null : writer.info(parent.slot(), before);
     if (repeated != null) {
       // A restarted run is also responsible for the children of its source run.
       closeChildren(repeated);
@@ -282,11 +282,11 @@ public final class Signals {
     String reason = "its parent " + parent.workflowId() + " ended";
     children.forEach(
         (child, slot) -> {
-          OpenRun open = writer.open(slot, child);
+          OpenRun open = writer.openRun(slot, child);
           if (open != null) {
             switch (open.info.origin().onParentClose()) {
-              case TERMINATE -> stop(open, RunStatus.TERMINATED, reason);
-              case REQUEST_CANCEL -> askToEnd(open, reason);
+              case TERMINATE -> endAndCloseChildren(open, RunStatus.TERMINATED, reason);
+              case REQUEST_CANCEL -> requestCancel(open, reason);
               case ABANDON -> {}
             }
           }

@@ -5,12 +5,12 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
-import io.raftoral.workflow.engine.state.model.RequestPrint;
+import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
@@ -43,7 +43,7 @@ final class Starts {
   void start(Command.Start start) {
     RunInfo found = withInput(writer.info(start.workflowId()));
     if (found == null) {
-      begin(start, null);
+      createRun(start, null);
     } else {
       writer.events.add(new Applied.Started(found, false, writer.entryTerm));
     }
@@ -53,25 +53,25 @@ final class Starts {
    * Starts a run if the ID is free or its reuse policy allows it. The signal goes to the new run, or to an existing
    * one with the same type and input.
    */
-  void startAgain(Command.StartAgain again) {
-    Command.Start start = again.start();
+  void startWithOptions(Command.StartWithOptions command) {
+    Command.Start start = command.start();
     RunInfo found = withInput(writer.info(start.workflowId()));
-    boolean known = found != null && signals.knows(found, again.requestId());
-    if (found == null || !known && givesWay(found, again.reuse())) {
-      Applied.Reception refusal = again.queue() == null ? null : queues.refusal(again.queue());
+    boolean known = found != null && signals.isKnownRequest(found, command.requestId());
+    if (found == null || !known && isReplaceable(found, command.reuse())) {
+      Applied.RequestStatus refusal = command.queue() == null ? null : queues.rejectionReason(command.queue());
       if (refusal != null) {
-        writer.events.add(new Applied.Requested(start.workflowId(), again.requestId(), refusal));
+        writer.events.add(new Applied.RequestHandled(start.workflowId(), command.requestId(), refusal));
         return;
       }
-      RunInfo begun = begin(start, again.queue());
+      RunInfo begun = createRun(start, command.queue());
       if (found != null) {
         // A retry of an older request refers to an earlier run and must still be deduplicated.
-        signals.carryRequests(found, begun);
+        signals.copyRecentRequests(found, begun);
       }
-      request(again, begun);
+      signalOrRecordRequest(command, begun);
     } else {
       if (!known && found.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
-        request(again, found);
+        signalOrRecordRequest(command, found);
       }
       writer.events.add(new Applied.Started(found, false, writer.entryTerm));
     }
@@ -81,21 +81,21 @@ final class Starts {
     return found == null ? null : writer.withInput(found);
   }
 
-  private RunInfo begin(Command.Start start, @Nullable QueueEntry queue) {
+  private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue) {
     RunInfo.Origin origin =
-        RunInfo.Origin.CLIENT.withHeaders(start.headers()).withDelayMs(start.delayMs()).withTimeoutMs(timeouts.stored(start.timeoutMs()));
+        RunInfo.Origin.CLIENT.withHeaders(start.headers()).withDelayMs(start.delayMs()).withTimeoutMs(timeouts.timeoutToStore(start.timeoutMs()));
     if (queue != null) {
-      RunInfo.Queued place = queues.ticket(queue, start.timeoutMs());
-      OpenRun run = writer.create(start.workflowId(), start.type(), start.version(), start.input(), origin.withQueued(place));
-      queues.enter(run, place);
+      RunInfo.Queued queued = queues.allocateTicket(queue, start.timeoutMs());
+      OpenRun run = writer.createRun(start.workflowId(), start.type(), start.version(), start.input(), origin.withQueued(queued));
+      queues.enqueue(run, queued);
       return run.info;
     }
     origin = origin.withDeadlineMs(writer.deadlineMs(start.timeoutMs(), start.delayMs()));
-    return writer.begin(start.workflowId(), start.type(), start.version(), start.input(), origin).info;
+    return writer.startRun(start.workflowId(), start.type(), start.version(), start.input(), origin).info;
   }
 
-  private boolean givesWay(RunInfo found, IdReuse reuse) {
-    if (writer.mayBeAwaited(found) || writer.open(found) != null) {
+  private boolean isReplaceable(RunInfo found, IdReuse reuse) {
+    if (writer.hasOpenParent(found) || writer.openRun(found) != null) {
       // The parent of a child would mistake the new run's result for its child's.
       return false;
     }
@@ -107,14 +107,14 @@ final class Starts {
   }
 
   /** Delivers the start's signal, or else records its request ID if the run is open. */
-  private void request(Command.StartAgain again, RunInfo info) {
-    if (!again.signal().isEmpty()) {
+  private void signalOrRecordRequest(Command.StartWithOptions command, RunInfo info) {
+    if (!command.signal().isEmpty()) {
       signals.signal(
           new Command.Signal(
-              again.timeMs(), info.workflowId(), again.requestId(), again.signal(), again.value(), false, Command.ANY_RUN, again.strict(), ""));
-    } else if (writer.open(info) != null && !(again.queue() != null && again.reuse() == IdReuse.NEVER)) {
+              command.timeMs(), info.workflowId(), command.requestId(), command.signal(), command.value(), false, Command.ANY_RUN, command.strict(), ""));
+    } else if (writer.openRun(info) != null && !(command.queue() != null && command.reuse() == IdReuse.NEVER)) {
       // A retried start in a queue needs no record unless the ID may be reused: the workflow ID finds the run.
-      signals.remember(info, again.requestId(), null, RequestPrint.of("start"));
+      signals.recordRequest(info, command.requestId(), null, RequestFingerprint.of("start"));
     }
   }
 
@@ -125,49 +125,49 @@ final class Starts {
    * parent detects later. The exception is a finished child of the run from which the parent was restarted: it is
    * replaced.
    */
-  void child(OpenRun parent, Outcome.ChildStart child) {
+  void startChild(OpenRun parent, Outcome.ChildStart child) {
     RunInfo taken = writer.info(child.workflowId());
-    if (taken == null || parent.info.repeats(taken) && writer.open(taken) == null) {
+    if (taken == null || parent.info.isRestartOfParentOf(taken) && writer.openRun(taken) == null) {
       RunInfo.Origin origin =
           new RunInfo.Origin(
               writer.deadlineMs(child.timeoutMs(), 0),
               parent.info.family(),
               parent.info.slot(),
               child.onParentClose(),
-              RunInfo.Origin.NOBODY,
+              RunInfo.Origin.NO_RUN,
               "",
-              RunInfo.Origin.NOBODY,
+              RunInfo.Origin.NO_RUN,
               null,
               parent.info.origin().headers(),
               0,
-              RunInfo.Origin.NOBODY,
+              RunInfo.Origin.NO_RUN,
               null,
               Map.of(),
-              timeouts.stored(child.timeoutMs()));
+              timeouts.timeoutToStore(child.timeoutMs()));
       QueueEntry queue = child.queue();
       if (queue == null || queues.find(queue.queue()) == null) {
         // If the queue was just deleted, the child starts immediately.
-        writer.begin(child.workflowId(), child.type(), child.version(), child.input(), origin);
+        writer.startRun(child.workflowId(), child.type(), child.version(), child.input(), origin);
       } else {
-        RunInfo.Queued place = queues.ticket(queue, child.timeoutMs());
-        queues.enter(writer.create(child.workflowId(), child.type(), child.version(), child.input(), origin.withQueued(place)), place);
+        RunInfo.Queued queued = queues.allocateTicket(queue, child.timeoutMs());
+        queues.enqueue(writer.createRun(child.workflowId(), child.type(), child.version(), child.input(), origin.withQueued(queued)), queued);
       }
-      parent.childStarted();
+      parent.recordChildStart();
     }
   }
 
   /** Starts the continuation of a run that continued as new, and transfers its pending signals. */
-  void continuation(OpenRun run, Outcome.Ended ended, byte[] input) {
+  void continueAsNew(OpenRun run, Outcome.Ended ended, byte[] input) {
     RunInfo info = writer.withInput(run.info);
     int version = ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
     RunInfo.Origin origin =
         info.origin()
-            .continuing(info)
+            .forContinuationOf(info)
             .withReencryptedStartInput(ended.reencrypted().startInput())
-            .withFamily(ended.handsOnChildren() ? info.family() : RunInfo.Origin.NOBODY)
-            .withTimeoutMs(timeouts.inherited(info))
+            .withFamily(ended.transfersChildren() ? info.family() : RunInfo.Origin.NO_RUN)
+            .withTimeoutMs(timeouts.inheritedTimeoutMs(info))
             .withCounts(ended.counts());
-    signals.carryOver(run, writer.begin(info.workflowId(), info.type(), version, input, origin), ended.reencrypted().signals());
+    signals.transferToContinuation(run, writer.startRun(info.workflowId(), info.type(), version, input, origin), ended.reencrypted().signals());
   }
 
   // ------------------------------------------------------------------------------------------- restarts
@@ -179,26 +179,26 @@ final class Starts {
    */
   void restart(Command.Restart r) {
     RunInfo source = withInput(writer.info(r.workflowId()));
-    OpenRun open = source == null ? null : writer.open(source);
-    Applied.Reception reception;
+    OpenRun open = source == null ? null : writer.openRun(source);
+    Applied.RequestStatus status;
     if (source == null) {
-      reception = Applied.Reception.NO_RUN;
-    } else if (signals.knows(source, r.requestId())) {
-      reception = signals.again(source, r.requestId(), RequestPrint.of("restart"));
-    } else if (source.run() != r.source()) {
-      reception = Applied.Reception.REPLACED;
-    } else if (r.sent() != (open == null ? Command.Restart.OVER : open.asks().signals())) {
+      status = Applied.RequestStatus.NO_RUN;
+    } else if (signals.isKnownRequest(source, r.requestId())) {
+      status = signals.classifyDuplicate(source, r.requestId(), RequestFingerprint.of("restart"));
+    } else if (source.run() != r.sourceRun()) {
+      status = Applied.RequestStatus.REPLACED;
+    } else if (r.signalCount() != (open == null ? Command.Restart.SOURCE_ENDED : open.asks().signals())) {
       // The command carries the new run's signals. A signal that arrived after it was prepared would be lost.
-      reception = Applied.Reception.MOVED_ON;
+      status = Applied.RequestStatus.MOVED_ON;
     } else {
       restart(r, source, open);
-      reception = Applied.Reception.ACCEPTED;
+      status = Applied.RequestStatus.ACCEPTED;
     }
-    writer.events.add(new Applied.Requested(r.workflowId(), r.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(r.workflowId(), r.requestId(), status));
   }
 
   private void restart(Command.Restart r, RunInfo source, @Nullable OpenRun open) {
-    boolean runs = open != null && !writer.waits(open);
+    boolean wasDispatched = open != null && !writer.isQueued(open);
     if (open != null) {
       // End it like a continue-as-new: callers keep waiting for the result, and its children keep running.
       signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()));
@@ -208,38 +208,38 @@ final class Starts {
         source
             .origin()
             .withDeadlineMs(RunInfo.Origin.NO_DEADLINE)
-            .withTimeoutMs(timeouts.inherited(source))
-            .continuing(source)
+            .withTimeoutMs(timeouts.inheritedTimeoutMs(source))
+            .forContinuationOf(source)
             .withReencryptedStartInput(source.origin().startInput() == null ? r.input() : r.startInput())
             // This retains the run that started the children for as long as the new run is retained.
-            .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NOBODY : source.family())
+            .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NO_RUN : source.family())
             .withRestartOf(source.run())
             // The start delay is the first journal position, so it applies only if any position is copied.
-            .withDelayMs(r.parts().stream().allMatch(part -> part.outcomes().isEmpty()) ? 0 : source.origin().delayMs());
+            .withDelayMs(r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty()) ? 0 : source.origin().delayMs());
     // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued again.
-    RunInfo.Queued again = runs ? null : queues.ticketAgain(source, origin.timeoutMs());
-    if (!runs) {
-      origin = origin.withQueued(again);
+    RunInfo.Queued requeued = wasDispatched ? null : queues.allocateTicketForRestart(source, origin.timeoutMs());
+    if (!wasDispatched) {
+      origin = origin.withQueued(requeued);
     }
-    if (again == null) {
-      origin = origin.withDeadlineMs(timeouts.deadlineMs(origin, r));
+    if (requeued == null) {
+      origin = origin.withDeadlineMs(timeouts.restartDeadlineMs(origin, r));
     }
-    OpenRun run = writer.create(source.workflowId(), source.type(), r.version(), input, origin);
-    for (Command.Restart.Part part : r.parts()) {
-      copy(run, part);
+    OpenRun run = writer.createRun(source.workflowId(), source.type(), r.version(), input, origin);
+    for (Command.Restart.BranchPrefix part : r.prefixes()) {
+      copyJournalPrefix(run, part);
     }
-    signals.carryRequests(source, run.info);
+    signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
-    signals.remember(run.info, r.requestId(), Stored.Deed.of("restart", "", r.by()), RequestPrint.of("restart"));
-    if (again != null) {
-      queues.enter(run, again);
+    signals.recordRequest(run.info, r.requestId(), RecordCodec.AuditEntry.of("restart", "", r.requester()), RequestFingerprint.of("restart"));
+    if (requeued != null) {
+      queues.enqueue(run, requeued);
     } else {
       // Report a wake-up, not a start: the run's threads must know from the beginning that the journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head()));
     }
   }
 
-  private void copy(OpenRun run, Command.Restart.Part part) {
+  private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix part) {
     RunInfo info = run.info;
     // Copied outcomes belong to no incarnation, so the next one must read them from the journal.
     Author nobody = new Author(writer.entryTerm, 0);
@@ -249,18 +249,18 @@ final class Starts {
       long timeMs = i < part.timesMs().size() ? part.timesMs().get(i) : writer.clockMs();
       long position = head.next();
       Outcome outcome = Outcome.decode(encoded);
-      Stored.put(
+      RecordCodec.put(
           writer.batch,
           writer.keys.journal(info.slot(), info.run(), part.branch(), position),
-          StepCodec.record(nobody, timeMs, List.of(encoded), null));
-      head = new BranchHead(position + 1, nobody, null, writer.timer(info, part.branch(), head, position, outcome));
+          StepCodec.journalRecord(nobody, timeMs, List.of(encoded), null));
+      head = new BranchHead(position + 1, nobody, null, writer.updateTimer(info, part.branch(), head, position, outcome));
       if (outcome instanceof Outcome.Assigned assigned) {
-        run.assigned(assigned, part.branch(), position);
+        run.recordAssignment(assigned, part.branch(), position);
       } else if (outcome instanceof Outcome.Forked forked) {
-        run.forked(forked, part.branch(), position, nobody);
+        run.recordFork(forked, part.branch(), position, nobody);
       }
     }
-    run.branch(part.branch(), head);
-    run.advanced(part.outcomes().size());
+    run.setBranch(part.branch(), head);
+    run.addCheckpoints(part.outcomes().size());
   }
 }

@@ -33,15 +33,15 @@ public final class CommandCodec {
   /** Encodes a command for the log. */
   public static byte[] encode(Command command) {
     return switch (command) {
-      case Command.Checkpoint checkpoint -> StepCodec.encode(version(command), checkpoint);
-      case Command.AskPlace ask -> StepCodec.encode(version(command), ask);
-      default -> message(command).toByteArray();
+      case Command.Checkpoint checkpoint -> StepCodec.encode(requiredApplierVersion(command), checkpoint);
+      case Command.RequestPermit ask -> StepCodec.encode(requiredApplierVersion(command), ask);
+      default -> toProto(command).toByteArray();
     };
   }
 
-  private static WorkflowProto.Command message(Command command) {
+  private static WorkflowProto.Command toProto(Command command) {
     WorkflowProto.Command.Builder builder =
-        WorkflowProto.Command.newBuilder().setVersion(version(command)).setTimeMs(command.timeMs());
+        WorkflowProto.Command.newBuilder().setVersion(requiredApplierVersion(command)).setTimeMs(command.timeMs());
     switch (command) {
       case Command.Start s -> builder.setStart(start(s));
       case Command.Restart r -> builder.setRestart(restart(r));
@@ -55,7 +55,7 @@ public final class CommandCodec {
                   .setUpdate(s.update())
                   .setRun(s.run())
                   .setStrict(s.strict())
-                  .setBy(s.by()));
+                  .setBy(s.requester()));
       case Command.Cancel c ->
           builder.setCancel(
               WorkflowProto.Cancel.newBuilder()
@@ -64,41 +64,41 @@ public final class CommandCodec {
                   .setReason(c.reason())
                   .setTerminate(c.terminate())
                   .setRun(c.run())
-                  .setBy(c.by()));
+                  .setBy(c.requester()));
       case Command.Expire e -> builder.setExpire(
-              WorkflowProto.Expire.newBuilder().setRun(ref(e.run(), e.slot())).setUndo(e.undo()).setEpoch(e.epoch()));
+              WorkflowProto.Expire.newBuilder().setRun(ref(e.run(), e.slot())).setUndo(e.compensate()).setEpoch(e.epoch()));
       case Command.AssignSlots a -> {
-        WorkflowProto.Assign.Builder assign = WorkflowProto.Assign.newBuilder().setFrom(a.from());
-        for (Command.AssignSlots.Part part : a.parts()) {
+        WorkflowProto.Assign.Builder assign = WorkflowProto.Assign.newBuilder().setFrom(a.baseVersion());
+        for (Command.AssignSlots.Assignment part : a.assignments()) {
           assign.addParts(
               WorkflowProto.Assign.Part.newBuilder()
                   .setSlots(UnsafeByteOperations.unsafeWrap(part.slots().toByteArray()))
                   .setTo(part.to().encode()));
         }
-        a.types().forEach(type -> assign.addTypes(Stored.type(type)));
+        a.types().forEach(type -> assign.addTypes(RecordCodec.type(type)));
         BitSet marked = a.marked();
         builder.setAssign(marked == null ? assign : assign.setMarked(UnsafeByteOperations.unsafeWrap(marked.toByteArray())));
       }
-      case Command.Checkpoint _, Command.AskPlace _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
+      case Command.Checkpoint _, Command.RequestPermit _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
       case Command.Intent i ->
           builder.setIntent(
               WorkflowProto.Intent.newBuilder()
                   .setRun(ref(i.run(), i.slot()))
-                  .setBranch(Stored.branch(i.branch()))
-                  .setBy(Stored.by(i.author()))
+                  .setBranch(RecordCodec.branch(i.branch()))
+                  .setBy(RecordCodec.encodeAuthor(i.author()))
                   .setBase(i.base())
                   .setPosition(i.position()));
-      case Command.Rest r -> {
+      case Command.Sleep r -> {
         WorkflowProto.Rest.Builder rest =
             WorkflowProto.Rest.newBuilder()
                 .setRun(ref(r.run(), r.slot()))
-                .setTerm(r.term())
+                .setTerm(r.epoch())
                 .setRevision(r.revision())
                 .setWakeMs(r.wakeMs())
                 .addAllActivities(r.activities().stream().map(WireCodec::encode).toList());
-        builder.setRest(r.places().isEmpty() ? rest : rest.addAllPlaces(r.places()).setHolder(r.holder().encode()));
+        builder.setRest(r.permitRequests().isEmpty() ? rest : rest.addAllPlaces(r.permitRequests()).setHolder(r.holder().encode()));
       }
-      case Command.Forget f -> {
+      case Command.RemoveFinished f -> {
         WorkflowProto.Forget.Builder forget =
             WorkflowProto.Forget.newBuilder().setEndedBeforeMs(f.endedBeforeMs()).setKeepAwaited(f.keepAwaited());
         f.runs().forEach(run -> forget.addRuns(ref(run.run(), run.slot())));
@@ -111,8 +111,8 @@ public final class CommandCodec {
           builder.setProgress(
               WorkflowProto.Progress.newBuilder()
                   .setRun(ref(p.run(), p.slot()))
-                  .setBranch(Stored.branch(p.branch()))
-                  .setTerm(p.term())
+                  .setBranch(RecordCodec.branch(p.branch()))
+                  .setTerm(p.epoch())
                   .setPosition(p.position())
                   .setFirst(p.first())
                   .setValue(UnsafeByteOperations.unsafeWrap(p.json())));
@@ -123,8 +123,8 @@ public final class CommandCodec {
                   .setRun(d.run())
                   .setDivergence(WireCodec.encode(d.divergence()))
                   .setRequestId(d.requestId()));
-      case Command.Announce a -> builder.setAnnounce(Stored.node(a.node()).setRequestId(a.requestId()));
-      case Command.StartAgain again -> {
+      case Command.Announce a -> builder.setAnnounce(RecordCodec.node(a.node()).setRequestId(a.requestId()));
+      case Command.StartWithOptions again -> {
         WorkflowProto.StartAgain.Builder start =
             WorkflowProto.StartAgain.newBuilder()
                 .setStart(start(again.start()))
@@ -136,30 +136,30 @@ public final class CommandCodec {
         QueueEntry queue = again.queue();
         builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
       }
-      case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.wanted()));
-      case Command.ChangeQueue change -> builder.setChangeQueue(QueueCodec.encode(change.wanted()));
+      case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.request()));
+      case Command.ChangeQueue change -> builder.setChangeQueue(QueueCodec.encode(change.request()));
       case Command.QueueDue due -> builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
-      case Command.ReturnPlace back ->
+      case Command.ReleasePermits back ->
           builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).addAllNumbers(back.numbers()));
-      case Command.PassPlace pass ->
+      case Command.TransferPermit pass ->
           builder.setPassPlace(
               WorkflowProto.PassPlace.newBuilder()
                   .setHolder(pass.holder().encode())
                   .setNumber(pass.number())
                   .setRun(ref(pass.run().run(), pass.run().slot()))
                   .setEffect(pass.effect())
-                  .setPasses(pass.passes()));
-      case Command.KeepPlaces keep -> builder.setKeepPlaces(WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
-      case Command.LosePlaces lose ->
+                  .setPasses(pass.transfers()));
+      case Command.RenewPermits keep -> builder.setKeepPlaces(WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
+      case Command.RevokePermits lose ->
           builder.setLosePlaces(WorkflowProto.LosePlaces.newBuilder().addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
-      case Command.Raise r -> builder.setRaise(WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
+      case Command.RaiseFormat r -> builder.setRaise(WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
       case Command.CreateSchedule s ->
           builder.setCreateSchedule(
               WorkflowProto.CreateSchedule.newBuilder()
                   .setSchedule(s.schedule().encode())
                   .setRequestId(s.requestId())
                   .setReplace(s.replace())
-                  .setSeen(s.seen()));
+                  .setSeen(s.expectedRevision()));
       case Command.ChangeSchedule s -> {
         WorkflowProto.ChangeSchedule.Builder change =
             WorkflowProto.ChangeSchedule.newBuilder()
@@ -168,14 +168,14 @@ public final class CommandCodec {
                 .setAction(action(s.action()))
                 .addAllTimesMs(s.timesMs())
                 .setTypeVersion(s.version())
-                .setSeen(s.seen());
+                .setSeen(s.expectedRevision());
         builder.setChangeSchedule(s.nextMs() == Schedule.NEVER ? change : change.setNextMs(s.nextMs()));
       }
       case Command.ScheduleDue d -> {
         WorkflowProto.ScheduleDue.Builder due =
             WorkflowProto.ScheduleDue.newBuilder().setId(d.id()).setDueMs(d.dueMs()).setTypeVersion(d.version());
-        if (d.leftOut() > 0) {
-          due.setPassedMs(d.passedMs()).setLeftOut(d.leftOut());
+        if (d.missedCount() > 0) {
+          due.setPassedMs(d.passedMs()).setLeftOut(d.missedCount());
         }
         builder.setScheduleDue(d.nextMs() == Schedule.NEVER ? due : due.setNextMs(d.nextMs()));
       }
@@ -184,27 +184,27 @@ public final class CommandCodec {
             WorkflowProto.RetimeSchedule.newBuilder().setId(r.id()).setDueMs(r.dueMs());
         builder.setRetimeSchedule(r.nextMs() == Schedule.NEVER ? retime : retime.setNextMs(r.nextMs()));
       }
-      case Command.Enroll e -> builder.setRoster(e.roster().encode());
+      case Command.UpdateRoster e -> builder.setRoster(e.roster().encode());
       case Command.Wake w -> builder.setWake(WorkflowProto.Wake.newBuilder().setRun(ref(w.run(), w.slot())));
     }
     return builder.build();
   }
 
   /** Returns the oldest applier version that understands the command with the fields that it uses. */
-  private static int version(Command command) {
+  private static int requiredApplierVersion(Command command) {
     return switch (command) {
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
-      case Command.Restart r when !r.by().isEmpty() || r.parts().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
-      case Command.CreateSchedule s when s.replace() || !s.seen().isEmpty() -> 4;
-      case Command.ChangeSchedule s when !s.seen().isEmpty() -> 4;
-      case Command.Forget _,
+      case Command.Restart r when !r.requester().isEmpty() || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
+      case Command.CreateSchedule s when s.replace() || !s.expectedRevision().isEmpty() -> 4;
+      case Command.ChangeSchedule s when !s.expectedRevision().isEmpty() -> 4;
+      case Command.RemoveFinished _,
           Command.Progress _,
           Command.Restart _,
           Command.Announce _,
           Command.CreateSchedule _,
           Command.ChangeSchedule _,
           Command.ScheduleDue _,
-          Command.Enroll _ ->
+          Command.UpdateRoster _ ->
           2;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
@@ -212,19 +212,19 @@ public final class CommandCodec {
           Command.PutQueue _,
           Command.ChangeQueue _,
           Command.QueueDue _,
-          Command.AskPlace _,
-          Command.ReturnPlace _,
-          Command.PassPlace _,
-          Command.KeepPlaces _,
-          Command.LosePlaces _ ->
+          Command.RequestPermit _,
+          Command.ReleasePermits _,
+          Command.TransferPermit _,
+          Command.RenewPermits _,
+          Command.RevokePermits _ ->
           4;
       case Command.Expire e when e.epoch() > 0 -> 4;
-      case Command.Expire e when e.undo() -> 3;
+      case Command.Expire e when e.compensate() -> 3;
       case Command.Start s when !s.headers().isEmpty() -> 3;
-      case Command.Signal s when s.run() != Command.ANY_RUN || s.strict() || !s.by().isEmpty() -> 4;
-      case Command.StartAgain again when again.strict() || again.start().delayMs() > 0 || again.queue() != null -> 4;
-      case Command.Cancel c when c.run() != Command.ANY_RUN || !c.by().isEmpty() -> 4;
-      case Command.Raise _, Command.RetimeSchedule _, Command.StartAgain _, Command.Diverged _ -> 3;
+      case Command.Signal s when s.run() != Command.ANY_RUN || s.strict() || !s.requester().isEmpty() -> 4;
+      case Command.StartWithOptions again when again.strict() || again.start().delayMs() > 0 || again.queue() != null -> 4;
+      case Command.Cancel c when c.run() != Command.ANY_RUN || !c.requester().isEmpty() -> 4;
+      case Command.RaiseFormat _, Command.RetimeSchedule _, Command.StartWithOptions _, Command.Diverged _ -> 3;
       default -> 1;
     };
   }
@@ -236,14 +236,14 @@ public final class CommandCodec {
    */
   public static Command decode(byte[] bytes, int at, int length) {
     ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes, at, length);
-    Command ofStep = StepCodec.command(encoded);
+    Command ofStep = StepCodec.decodeCommand(encoded);
     return ofStep != null ? ofStep : decode(encoded);
   }
 
   private static Command decode(ByteString encoded) {
     WorkflowProto.Command command;
     try {
-      command = Stored.parse(WorkflowProto.Command.parser(), encoded);
+      command = RecordCodec.parse(WorkflowProto.Command.parser(), encoded);
     } catch (InvalidProtocolBufferException malformed) {
       throw new UnknownCommandException("a command that cannot be read (" + malformed.getMessage() + ")");
     }
@@ -275,9 +275,9 @@ public final class CommandCodec {
             timeMs,
             a.getFrom(),
             a.getPartsList().stream()
-                .map(part -> new Command.AssignSlots.Part(BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
+                .map(part -> new Command.AssignSlots.Assignment(BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
                 .toList(),
-            a.getTypesList().stream().map(Stored::type).toList(),
+            a.getTypesList().stream().map(RecordCodec::type).toList(),
             a.hasMarked() ? BitSet.valueOf(a.getMarked().toByteArray()) : null);
       }
       case CHECKPOINT -> {
@@ -286,8 +286,8 @@ public final class CommandCodec {
             timeMs,
             c.getRun().getRun(),
             c.getRun().getSlot(),
-            Stored.branch(c.getBranch()),
-            Stored.author(c.getBy()),
+            RecordCodec.branch(c.getBranch()),
+            RecordCodec.decodeAuthor(c.getBy()),
             c.getBase(),
             c.getFirst(),
             c.getOutcomesList());
@@ -298,14 +298,14 @@ public final class CommandCodec {
             timeMs,
             i.getRun().getRun(),
             i.getRun().getSlot(),
-            Stored.branch(i.getBranch()),
-            Stored.author(i.getBy()),
+            RecordCodec.branch(i.getBranch()),
+            RecordCodec.decodeAuthor(i.getBy()),
             i.getBase(),
             i.getPosition());
       }
       case REST -> {
         WorkflowProto.Rest r = command.getRest();
-        yield new Command.Rest(
+        yield new Command.Sleep(
             timeMs,
             r.getRun().getRun(),
             r.getRun().getSlot(),
@@ -323,7 +323,7 @@ public final class CommandCodec {
       }
       case FORGET -> {
         WorkflowProto.Forget f = command.getForget();
-        yield new Command.Forget(
+        yield new Command.RemoveFinished(
             timeMs,
             f.getEndedBeforeMs(),
             f.getKeepAwaited(),
@@ -344,7 +344,7 @@ public final class CommandCodec {
             timeMs,
             p.getRun().getRun(),
             p.getRun().getSlot(),
-            Stored.branch(p.getBranch()),
+            RecordCodec.branch(p.getBranch()),
             p.getTerm(),
             p.getPosition(),
             p.getFirst(),
@@ -352,11 +352,11 @@ public final class CommandCodec {
       }
       case ANNOUNCE -> {
         WorkflowProto.Announce a = command.getAnnounce();
-        yield new Command.Announce(timeMs, Stored.node(a), a.getRequestId());
+        yield new Command.Announce(timeMs, RecordCodec.node(a), a.getRequestId());
       }
       case START_AGAIN -> {
         WorkflowProto.StartAgain s = command.getStartAgain();
-        yield new Command.StartAgain(
+        yield new Command.StartWithOptions(
             start(timeMs, s.getStart()),
             s.getRequestId(),
             WireCodec.decode(s.getReuse()),
@@ -365,7 +365,7 @@ public final class CommandCodec {
             s.getStrict(),
             s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null);
       }
-      case RAISE -> new Command.Raise(timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
+      case RAISE -> new Command.RaiseFormat(timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
       case CREATE_SCHEDULE ->
           new Command.CreateSchedule(
               timeMs,
@@ -405,27 +405,27 @@ public final class CommandCodec {
       case CHANGE_QUEUE -> new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
       case ASK_PLACE -> {
         WorkflowProto.AskPlace a = command.getAskPlace();
-        yield new Command.AskPlace(
+        yield new Command.RequestPermit(
             timeMs,
             Holder.decode(a.getHolder()),
             a.getNumber(),
             QueueCodec.decode(a.getEntry()),
-            new Command.Ref(a.getRun().getRun(), a.getRun().getSlot()),
+            new Command.RunRef(a.getRun().getRun(), a.getRun().getSlot()),
             a.getEffect(),
             a.getReturnedList());
       }
       case RETURN_PLACE ->
-          new Command.ReturnPlace(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
+          new Command.ReleasePermits(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
       case PASS_PLACE -> {
         WorkflowProto.PassPlace p = command.getPassPlace();
-        Command.Ref run = new Command.Ref(p.getRun().getRun(), p.getRun().getSlot());
-        yield new Command.PassPlace(timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
+        Command.RunRef run = new Command.RunRef(p.getRun().getRun(), p.getRun().getSlot());
+        yield new Command.TransferPermit(timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
       }
-      case KEEP_PLACES -> new Command.KeepPlaces(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
+      case KEEP_PLACES -> new Command.RenewPermits(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
       case LOSE_PLACES ->
-          new Command.LosePlaces(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
+          new Command.RevokePermits(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
       case QUEUE_DUE -> new Command.QueueDue(timeMs, command.getQueueDue().getNamesList());
-      case ROSTER -> new Command.Enroll(timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
+      case ROSTER -> new Command.UpdateRoster(timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
       case KIND_NOT_SET -> throw new UnknownCommandException("a kind of command");
     };
   }
@@ -452,28 +452,28 @@ public final class CommandCodec {
     WorkflowProto.Restart.Builder restart =
         WorkflowProto.Restart.newBuilder()
             .setWorkflowId(r.workflowId())
-            .setSource(r.source())
+            .setSource(r.sourceRun())
             .setTypeVersion(r.version())
-            .setSentSignals(r.sent())
+            .setSentSignals(r.signalCount())
             .setRequestId(r.requestId())
-            .setBy(r.by())
+            .setBy(r.requester())
             .setInput(UnsafeByteOperations.unsafeWrap(r.input()))
             .setStartInput(UnsafeByteOperations.unsafeWrap(r.startInput()));
-    for (Command.Restart.Part part : r.parts()) {
+    for (Command.Restart.BranchPrefix part : r.prefixes()) {
       restart.addParts(
           WorkflowProto.Restart.Part.newBuilder()
-              .setBranch(Stored.branch(part.branch()))
+              .setBranch(RecordCodec.branch(part.branch()))
               .addAllOutcomes(part.outcomes())
               .addAllTimesMs(part.timesMs()));
     }
-    r.signals().forEach(entry -> restart.addSignals(Stored.inboxRecord(entry)));
+    r.signals().forEach(entry -> restart.addSignals(RecordCodec.inboxRecord(entry)));
     return restart.build();
   }
 
   private static Command.Restart restart(long timeMs, WorkflowProto.Restart r) {
     List<InboxEntry> signals = new ArrayList<>();
     for (WorkflowProto.InboxRecord signal : r.getSignalsList()) {
-      signals.add(Stored.inbox(signals.size() + 1L, signal));
+      signals.add(RecordCodec.decodeInbox(signals.size() + 1L, signal));
     }
     return new Command.Restart(
         timeMs,
@@ -481,7 +481,7 @@ public final class CommandCodec {
         r.getSource(),
         r.getTypeVersion(),
         r.getPartsList().stream()
-            .map(part -> new Command.Restart.Part(Stored.branch(part.getBranch()), part.getOutcomesList(), part.getTimesMsList()))
+            .map(part -> new Command.Restart.BranchPrefix(RecordCodec.branch(part.getBranch()), part.getOutcomesList(), part.getTimesMsList()))
             .toList(),
         signals,
         r.getSentSignals(),
@@ -510,8 +510,8 @@ public final class CommandCodec {
     };
   }
 
-  private static List<Command.Ref> refs(List<WorkflowProto.RunRef> runs) {
-    return runs.stream().map(run -> new Command.Ref(run.getRun(), run.getSlot())).toList();
+  private static List<Command.RunRef> refs(List<WorkflowProto.RunRef> runs) {
+    return runs.stream().map(run -> new Command.RunRef(run.getRun(), run.getSlot())).toList();
   }
 
   private static WorkflowProto.RunRef ref(long run, int slot) {

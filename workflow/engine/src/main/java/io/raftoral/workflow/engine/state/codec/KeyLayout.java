@@ -56,13 +56,13 @@ public final class KeyLayout {
   private static final byte DUE = 'D';
   private static final byte ENDED = 'E';
   private static final byte ID = 'I';
-  private static final byte PLACES_OF = 'H';
-  private static final byte PLACE_ASKED = 'J';
+  private static final byte PERMIT_HOLDER = 'H';
+  private static final byte PERMIT_REQUEST = 'J';
   private static final byte META = 'M';
   private static final byte NODE = 'N';
   private static final byte ROSTER = 'P';
   private static final byte QUEUE = 'Q';
-  private static final byte OF_QUEUE = 'S';
+  private static final byte QUEUE_CONTENTS = 'S';
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
@@ -148,17 +148,17 @@ public final class KeyLayout {
     return all(GROUP_SLOT, QUEUE);
   }
 
-  public QueueKeys ofQueue(String name) {
+  public QueueKeys queueKeys(String name) {
     byte[] bytes = bytes(name);
-    return new QueueKeys(slotKey(GROUP_SLOT, OF_QUEUE, 1 + bytes.length).put((byte) bytes.length).put(bytes).array());
+    return new QueueKeys(slotKey(GROUP_SLOT, QUEUE_CONTENTS, 1 + bytes.length).put((byte) bytes.length).put(bytes).array());
   }
 
-  public byte[] placesOf(Holder holder) {
-    return slotKey(GROUP_SLOT, PLACES_OF, 2 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).array();
+  public byte[] permitHolder(Holder holder) {
+    return slotKey(GROUP_SLOT, PERMIT_HOLDER, 2 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).array();
   }
 
-  public Range placeHolders() {
-    return all(GROUP_SLOT, PLACES_OF);
+  public Range permitHolders() {
+    return all(GROUP_SLOT, PERMIT_HOLDER);
   }
 
   /** Extracts the process from the key of a permit holder or a permit request. */
@@ -167,8 +167,8 @@ public final class KeyLayout {
     return new Holder(in.getLong(), in.getLong());
   }
 
-  public byte[] placeAsked(Holder holder, long number) {
-    return slotKey(GROUP_SLOT, PLACE_ASKED, 3 * Long.BYTES)
+  public byte[] permitRequest(Holder holder, long number) {
+    return slotKey(GROUP_SLOT, PERMIT_REQUEST, 3 * Long.BYTES)
         .putLong(holder.node())
         .putLong(holder.life())
         .putLong(number)
@@ -181,11 +181,11 @@ public final class KeyLayout {
     if (key.length <= kind + 1 || key[Long.BYTES] != (byte) (GROUP_SLOT >> Byte.SIZE)) {
       return false;
     }
-    return key[kind] == PLACE_ASKED || key[kind] == OF_QUEUE && QueueKeys.isPaged(key, kind + 2 + Byte.toUnsignedInt(key[kind + 1]));
+    return key[kind] == PERMIT_REQUEST || key[kind] == QUEUE_CONTENTS && QueueKeys.isPaged(key, kind + 2 + Byte.toUnsignedInt(key[kind + 1]));
   }
 
-  public Range placesAskedBy(Holder holder) {
-    return new Range(placeAsked(holder, 0), placeAsked(holder, -1));
+  public Range permitRequests(Holder holder) {
+    return new Range(permitRequest(holder, 0), permitRequest(holder, -1));
   }
 
   public byte[] scheduleDue(long dueMs, String id) {
@@ -199,7 +199,7 @@ public final class KeyLayout {
 
   /** Extracts the schedule ID from a key of the due-time index. */
   public static String scheduleDueId(byte[] key) {
-    return text(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
+    return decodeString(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
   // -------------------------------------------------------------------------------------------- run indexes
@@ -257,7 +257,7 @@ public final class KeyLayout {
   }
 
   /** Extracts the run number from the index key of a sleeping or finished run. */
-  public static long timedRun(byte[] key) {
+  public static long runOfTimeIndex(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
@@ -310,7 +310,7 @@ public final class KeyLayout {
 
   /** Extracts the variable name or the request ID from a key. */
   public static String name(byte[] key) {
-    return text(key, RUN_PREFIX_BYTES + 1);
+    return decodeString(key, RUN_PREFIX_BYTES + 1);
   }
 
   public byte[] branch(int slot, long run, BranchPath branch) {
@@ -401,24 +401,24 @@ public final class KeyLayout {
   }
 
   /**
-   * Returns the range of all branches' records from a {@linkplain #journalPlace cursor} on. An empty cursor is the
+   * Returns the range of all branches' records from a {@linkplain #journalCursor cursor} on. An empty cursor is the
    * start of the journal.
    */
-  public Range journalFrom(int slot, long run, byte[] place) {
+  public Range journalFrom(int slot, long run, byte[] cursor) {
     return new Range(
-        runKey(slot, run, JOURNAL, place.length).put(place).array(), runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
+        runKey(slot, run, JOURNAL, cursor.length).put(cursor).array(), runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
   }
 
   /** Returns the cursor for a position in a run's journal. */
-  public static byte[] journalPlace(BranchPath branch, long position) {
+  public static byte[] journalCursor(BranchPath branch, long position) {
     byte[] path = path(branch);
     return ByteBuffer.allocate(path.length + Long.BYTES).put(path).putLong(position).array();
   }
 
   /** Whether a journal cursor points into this branch. */
-  public static boolean isPlaceIn(byte[] place, BranchPath branch) {
+  public static boolean isCursorIn(byte[] cursor, BranchPath branch) {
     byte[] path = path(branch);
-    return place.length == path.length + Long.BYTES && Arrays.equals(place, 0, path.length, path, 0, path.length);
+    return cursor.length == path.length + Long.BYTES && Arrays.equals(cursor, 0, path.length, path, 0, path.length);
   }
 
   /** Extracts the branch from the key of a journal record. */
@@ -434,11 +434,11 @@ public final class KeyLayout {
   // ------------------------------------------------------------------------------------------------ helpers
 
   private Range all(int slot, byte kind) {
-    return new Range(start(slot, kind, 0), start(slot, (byte) (kind + 1), 0));
+    return new Range(allocateKey(slot, kind, 0), allocateKey(slot, (byte) (kind + 1), 0));
   }
 
   private Range before(int slot, byte kind, long timeMs) {
-    return new Range(start(slot, kind, 0), slotKey(slot, kind, Long.BYTES).putLong(timeMs).array());
+    return new Range(allocateKey(slot, kind, 0), slotKey(slot, kind, Long.BYTES).putLong(timeMs).array());
   }
 
   private Range all(int slot, long run, byte part) {
@@ -450,16 +450,16 @@ public final class KeyLayout {
     return runKey(slot, run, part, bytes.length).put(bytes).array();
   }
 
-  private ByteBuffer slotKey(int slot, byte kind, int more) {
-    return ByteBuffer.wrap(start(slot, kind, more)).position(SLOT_PREFIX_BYTES + 1);
+  private ByteBuffer slotKey(int slot, byte kind, int extraBytes) {
+    return ByteBuffer.wrap(allocateKey(slot, kind, extraBytes)).position(SLOT_PREFIX_BYTES + 1);
   }
 
   /**
    * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer}, because scans for due
    * work build a key for every slot.
    */
-  private byte[] start(int slot, byte kind, int more) {
-    byte[] key = new byte[SLOT_PREFIX_BYTES + 1 + more];
+  private byte[] allocateKey(int slot, byte kind, int extraBytes) {
+    byte[] key = new byte[SLOT_PREFIX_BYTES + 1 + extraBytes];
     System.arraycopy(prefix, 0, key, 0, Long.BYTES);
     key[Long.BYTES] = (byte) (slot >>> Byte.SIZE);
     key[Long.BYTES + 1] = (byte) slot;
@@ -467,12 +467,12 @@ public final class KeyLayout {
     return key;
   }
 
-  private ByteBuffer runKey(int slot, long run, byte part, int more) {
-    return slotKey(slot, RUN, Long.BYTES + 1 + more).putLong(run).put(part);
+  private ByteBuffer runKey(int slot, long run, byte part, int extraBytes) {
+    return slotKey(slot, RUN, Long.BYTES + 1 + extraBytes).putLong(run).put(part);
   }
 
   private static byte[] path(BranchPath branch) {
-    byte[] path = branch.encoded();
+    byte[] path = branch.encode();
     return ByteBuffer.allocate(1 + path.length).put((byte) branch.path().size()).put(path).array();
   }
 
@@ -480,7 +480,7 @@ public final class KeyLayout {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String text(byte[] key, int from) {
+  private static String decodeString(byte[] key, int from) {
     return new String(key, from, key.length - from, StandardCharsets.UTF_8);
   }
 }

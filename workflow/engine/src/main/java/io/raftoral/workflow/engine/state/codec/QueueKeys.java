@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.state.codec;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout.Range;
-import io.raftoral.workflow.engine.state.queue.EffectPlace;
-import io.raftoral.workflow.engine.state.queue.KeptTurns;
+import io.raftoral.workflow.engine.state.queue.EffectPermit;
+import io.raftoral.workflow.engine.state.queue.ParkedWaiters;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
  * 5 run:8                             QueuePlace: a run's permit
  * 6 node:8 generation:8 number:8      QueuePlace: a side effect's permit
  * 7 deduplication key                 run:8: the waiting run that has this key
- * 8 number:8                          QueueKey, for a numbered key: see {@code LiveKeys}
+ * 8 number:8                          QueueKey, for a numbered key: see {@code ConcurrencyKeyTable}
  * </pre>
  *
  * <p>Tickets, round-robin positions, permits, numbered keys and the per-key queues of the empty key are stored in
@@ -25,12 +25,12 @@ import java.nio.charset.StandardCharsets;
  */
 public final class QueueKeys {
   private static final byte TICKET = 1;
-  private static final byte LINE = 2;
-  private static final byte TURN = 3;
+  private static final byte KEY_QUEUE = 2;
+  private static final byte POSITION = 3;
   private static final byte KEY = 4;
-  private static final byte PLACE = 5;
-  private static final byte EFFECT_PLACE = 6;
-  private static final byte DUPLICATE = 7;
+  private static final byte RUN_PERMIT = 5;
+  private static final byte EFFECT_PERMIT = 6;
+  private static final byte DEDUPLICATION = 7;
   private static final byte NUMBERED_KEY = 8;
 
   /** The length of a reference to a waiting run. */
@@ -45,8 +45,8 @@ public final class QueueKeys {
   /** Whether a queue's store key, whose prefix ends at {@code part}, belongs to a paged record. */
   static boolean isPaged(byte[] key, int part) {
     return switch (key[part]) {
-      case TICKET, TURN, PLACE, EFFECT_PLACE, NUMBERED_KEY -> true;
-      case LINE -> key[part + 1] == 0 && key[part + 2] == 0;
+      case TICKET, POSITION, RUN_PERMIT, EFFECT_PERMIT, NUMBERED_KEY -> true;
+      case KEY_QUEUE -> key[part + 1] == 0 && key[part + 2] == 0;
       default -> false;
     };
   }
@@ -57,16 +57,16 @@ public final class QueueKeys {
   }
 
   public byte[] ticket(long ticket) {
-    return part(TICKET, Long.BYTES).putLong(ticket).array();
+    return newKey(TICKET, Long.BYTES).putLong(ticket).array();
   }
 
   public Range tickets(long from) {
-    return new Range(ticket(from), part(LINE, 0).array());
+    return new Range(ticket(from), newKey(KEY_QUEUE, 0).array());
   }
 
-  public byte[] line(String key, int priority, long ticket) {
+  public byte[] keyQueue(String key, int priority, long ticket) {
     byte[] bytes = bytes(key);
-    return part(LINE, Short.BYTES + bytes.length + 1 + Long.BYTES)
+    return newKey(KEY_QUEUE, Short.BYTES + bytes.length + 1 + Long.BYTES)
         .putShort((short) bytes.length)
         .put(bytes)
         .put((byte) priority)
@@ -74,65 +74,65 @@ public final class QueueKeys {
         .array();
   }
 
-  public Range line(String key, int priority, long from, long to) {
-    return new Range(line(key, priority, from), line(key, priority, to));
+  public Range keyQueue(String key, int priority, long from, long to) {
+    return new Range(keyQueue(key, priority, from), keyQueue(key, priority, to));
   }
 
-  public byte[] turn(int priority, long turn) {
-    return part(TURN, 1 + Long.BYTES).put((byte) priority).putLong(turn).array();
+  public byte[] position(int priority, long turn) {
+    return newKey(POSITION, 1 + Long.BYTES).put((byte) priority).putLong(turn).array();
   }
 
-  public Range turns(int priority, long from) {
-    return new Range(turn(priority, from), turn(priority + 1, 0));
+  public Range positions(int priority, long from) {
+    return new Range(position(priority, from), position(priority + 1, 0));
   }
 
   /** Returns the ticket, round-robin position or other number at the end of a key. */
-  public static long number(byte[] key) {
+  public static long trailingNumber(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
   public byte[] key(String key) {
     byte[] bytes = bytes(key);
-    return part(KEY, bytes.length).put(bytes).array();
+    return newKey(KEY, bytes.length).put(bytes).array();
   }
 
   public byte[] key(long number) {
-    return part(NUMBERED_KEY, Long.BYTES).putLong(number).array();
+    return newKey(NUMBERED_KEY, Long.BYTES).putLong(number).array();
   }
 
   public Range numberedKeys() {
     return new Range(key(0), key(-1));
   }
 
-  public byte[] place(long run) {
-    return part(PLACE, Long.BYTES).putLong(run).array();
+  public byte[] permit(long run) {
+    return newKey(RUN_PERMIT, Long.BYTES).putLong(run).array();
   }
 
   /** Returns the key of a side effect's permit. */
-  public byte[] place(byte[] ref) {
-    return part(EFFECT_PLACE, ref.length).put(ref).array();
+  public byte[] permit(byte[] ref) {
+    return newKey(EFFECT_PERMIT, ref.length).put(ref).array();
   }
 
-  public Range placesOfEffects() {
-    return new Range(place(new byte[3 * Long.BYTES]), part(DUPLICATE, 0).array());
+  public Range effectPermits() {
+    return new Range(permit(new byte[3 * Long.BYTES]), newKey(DEDUPLICATION, 0).array());
   }
 
   /** Returns the range of the permits that sleeping runs have yet to {@linkplain KeptTurns claim}. */
-  public Range placesOfSleepers() {
-    return new Range(place(EffectPlace.ref(KeptTurns.SLEEPERS, 0)), place(EffectPlace.ref(KeptTurns.SLEEPERS, -1)));
+  public Range parkedPermits() {
+    return new Range(permit(EffectPermit.ref(ParkedWaiters.PARKED_HOLDER, 0)), permit(EffectPermit.ref(ParkedWaiters.PARKED_HOLDER, -1)));
   }
 
   /** Returns the range of all permits: those of runs, then those of side effects. */
-  public Range places() {
-    return new Range(place(0), part(DUPLICATE, 0).array());
+  public Range permits() {
+    return new Range(permit(0), newKey(DEDUPLICATION, 0).array());
   }
 
-  public byte[] duplicate(String key) {
+  public byte[] deduplication(String key) {
     byte[] bytes = bytes(key);
-    return part(DUPLICATE, bytes.length).put(bytes).array();
+    return newKey(DEDUPLICATION, bytes.length).put(bytes).array();
   }
 
-  private ByteBuffer part(byte part, int more) {
+  private ByteBuffer newKey(byte part, int more) {
     return ByteBuffer.allocate(prefix.length + 1 + more).put(prefix).put(part);
   }
 

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordPage {
   /** The maximum number of records in a page. */
-  public static final int SIZE = 16;
+  public static final int CAPACITY = 16;
 
   private final byte[] key;
-  private final byte[] @Nullable [] records = new byte[SIZE][];
+  private final byte[] @Nullable [] records = new byte[CAPACITY][];
 
   /** Decodes a page; {@code stored} is null for an empty one. */
   public RecordPage(byte[] key, byte @Nullable [] stored) {
@@ -27,7 +27,7 @@ public final class RecordPage {
     if (stored != null) {
       ByteBuffer in = ByteBuffer.wrap(stored);
       int present = in.getChar();
-      for (int i = 0; i < SIZE; i++) {
+      for (int i = 0; i < CAPACITY; i++) {
         if ((present >> i & 1) == 1) {
           byte[] record = new byte[in.getInt()];
           in.get(record);
@@ -40,12 +40,12 @@ public final class RecordPage {
   /** Returns the key of the page that contains a record. */
   public static byte[] keyOf(byte[] recordKey) {
     byte[] key = recordKey.clone();
-    key[key.length - 1] &= (byte) -SIZE;
+    key[key.length - 1] &= (byte) -CAPACITY;
     return key;
   }
 
-  private static int place(byte[] recordKey) {
-    return recordKey[recordKey.length - 1] & SIZE - 1;
+  private static int indexOf(byte[] recordKey) {
+    return recordKey[recordKey.length - 1] & CAPACITY - 1;
   }
 
   public byte[] key() {
@@ -53,17 +53,17 @@ public final class RecordPage {
   }
 
   public byte @Nullable [] get(byte[] recordKey) {
-    return records[place(recordKey)];
+    return records[indexOf(recordKey)];
   }
 
   /** Sets a record, or deletes it if {@code record} is null. */
   public void set(byte[] recordKey, byte @Nullable [] record) {
-    records[place(recordKey)] = record;
+    records[indexOf(recordKey)] = record;
   }
 
   /** Visits the records within a range, each with its own key. Returns false if the visitor stopped the scan. */
   public boolean visit(Range range, StateStore.Visitor visitor) {
-    for (int i = 0; i < SIZE; i++) {
+    for (int i = 0; i < CAPACITY; i++) {
       byte[] record = records[i];
       if (record != null) {
         byte[] recordKey = key.clone();
@@ -81,7 +81,7 @@ public final class RecordPage {
   public byte @Nullable [] encode() {
     int present = 0;
     int bytes = Character.BYTES;
-    for (int i = 0; i < SIZE; i++) {
+    for (int i = 0; i < CAPACITY; i++) {
       byte[] record = records[i];
       if (record != null) {
         present |= 1 << i;

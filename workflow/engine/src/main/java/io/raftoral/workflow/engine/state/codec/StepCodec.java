@@ -35,106 +35,106 @@ public final class StepCodec {
   // ------------------------------------------------------------------------------------------- commands
 
   static byte[] encode(int version, Command.Checkpoint c) {
-    return FieldsOut.encode(
+    return OrderedFieldWriter.encode(
         out -> {
-          int checkpoint = command(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
-          run(out, Checkpoint.RUN_FIELD_NUMBER, c.run(), c.slot());
+          int checkpoint = beginCommand(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
+          writeRunRef(out, Checkpoint.RUN_FIELD_NUMBER, c.run(), c.slot());
           if (!c.branch().path().isEmpty()) {
-            out.bytes(Checkpoint.BRANCH_FIELD_NUMBER, c.branch().encoded());
+            out.writeBytes(Checkpoint.BRANCH_FIELD_NUMBER, c.branch().encode());
           }
-          author(out, Checkpoint.BY_FIELD_NUMBER, c.author());
-          out.number(Checkpoint.BASE_FIELD_NUMBER, c.base());
-          out.number(Checkpoint.FIRST_FIELD_NUMBER, c.first());
-          outcomes(out, Checkpoint.OUTCOMES_FIELD_NUMBER, c.outcomes());
-          out.end(checkpoint);
+          writeAuthor(out, Checkpoint.BY_FIELD_NUMBER, c.author());
+          out.writeNumber(Checkpoint.BASE_FIELD_NUMBER, c.base());
+          out.writeNumber(Checkpoint.FIRST_FIELD_NUMBER, c.first());
+          writeOutcomes(out, Checkpoint.OUTCOMES_FIELD_NUMBER, c.outcomes());
+          out.endMessage(checkpoint);
         });
   }
 
-  static byte[] encode(int version, Command.AskPlace a) {
-    return FieldsOut.encode(
+  static byte[] encode(int version, Command.RequestPermit a) {
+    return OrderedFieldWriter.encode(
         out -> {
-          int ask = command(out, version, a.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-          int holder = out.begin(AskPlace.HOLDER_FIELD_NUMBER);
-          out.number(WorkflowProto.Holder.NODE_FIELD_NUMBER, a.holder().node());
-          out.number(WorkflowProto.Holder.LIFE_FIELD_NUMBER, a.holder().life());
-          out.end(holder);
-          out.number(AskPlace.NUMBER_FIELD_NUMBER, a.number());
-          int entry = out.begin(AskPlace.ENTRY_FIELD_NUMBER);
-          out.text(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, a.entry().queue());
-          out.text(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, a.entry().key());
-          out.number(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, a.entry().priority());
-          out.text(WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER, a.entry().deduplicationKey());
-          out.end(entry);
-          run(out, AskPlace.RUN_FIELD_NUMBER, a.run().run(), a.run().slot());
-          out.text(AskPlace.EFFECT_FIELD_NUMBER, a.effect());
-          for (int i = 0; i < a.returned().size(); i++) {
-            out.element(AskPlace.RETURNED_FIELD_NUMBER, a.returned().get(i));
+          int ask = beginCommand(out, version, a.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+          int holder = out.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
+          out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, a.holder().node());
+          out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, a.holder().life());
+          out.endMessage(holder);
+          out.writeNumber(AskPlace.NUMBER_FIELD_NUMBER, a.number());
+          int entry = out.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
+          out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, a.entry().queue());
+          out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, a.entry().key());
+          out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, a.entry().priority());
+          out.writeString(WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER, a.entry().deduplicationKey());
+          out.endMessage(entry);
+          writeRunRef(out, AskPlace.RUN_FIELD_NUMBER, a.run().run(), a.run().slot());
+          out.writeString(AskPlace.EFFECT_FIELD_NUMBER, a.effect());
+          for (int i = 0; i < a.released().size(); i++) {
+            out.writeElement(AskPlace.RETURNED_FIELD_NUMBER, a.released().get(i));
           }
-          out.end(ask);
+          out.endMessage(ask);
         });
   }
 
-  private static int command(FieldsOut out, int version, long timeMs, int kind) throws IOException {
-    out.number(WorkflowProto.Command.VERSION_FIELD_NUMBER, version);
-    out.signed(WorkflowProto.Command.TIME_MS_FIELD_NUMBER, timeMs);
-    return out.begin(kind);
+  private static int beginCommand(OrderedFieldWriter out, int version, long timeMs, int kind) throws IOException {
+    out.writeNumber(WorkflowProto.Command.VERSION_FIELD_NUMBER, version);
+    out.writeSigned(WorkflowProto.Command.TIME_MS_FIELD_NUMBER, timeMs);
+    return out.beginMessage(kind);
   }
 
-  static @Nullable Command command(ByteString bytes) {
+  static @Nullable Command decodeCommand(ByteString bytes) {
     try {
-      FieldsIn in = new FieldsIn(bytes);
-      long version = in.number(WorkflowProto.Command.VERSION_FIELD_NUMBER);
-      long timeMs = in.signed(WorkflowProto.Command.TIME_MS_FIELD_NUMBER);
+      OrderedFieldReader in = new OrderedFieldReader(bytes);
+      long version = in.readNumber(WorkflowProto.Command.VERSION_FIELD_NUMBER);
+      long timeMs = in.readSigned(WorkflowProto.Command.TIME_MS_FIELD_NUMBER);
       if (version < 0 || version > CommandCodec.APPLIER_VERSION) {
         return null;
       }
-      if (in.has(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER)) {
-        return checkpoint(in, timeMs);
+      if (in.hasLengthDelimited(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER)) {
+        return decodeCheckpoint(in, timeMs);
       }
-      return in.has(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER) ? ask(in, timeMs) : null;
+      return in.hasLengthDelimited(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER) ? decodePermitRequest(in, timeMs) : null;
     } catch (IOException malformed) {
       return null;
     }
   }
 
-  private static @Nullable Command checkpoint(FieldsIn in, long timeMs) throws IOException {
-    int outer = in.begin(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
-    Command.Ref run = run(in, Checkpoint.RUN_FIELD_NUMBER);
-    byte[] branch = in.bytes(Checkpoint.BRANCH_FIELD_NUMBER);
-    int checkpoint = in.begin(Checkpoint.BY_FIELD_NUMBER);
-    Author author = new Author(in.number(By.TERM_FIELD_NUMBER), in.number(By.INCARNATION_FIELD_NUMBER));
-    in.end(checkpoint);
-    long base = in.number(Checkpoint.BASE_FIELD_NUMBER);
-    long first = in.number(Checkpoint.FIRST_FIELD_NUMBER);
+  private static @Nullable Command decodeCheckpoint(OrderedFieldReader in, long timeMs) throws IOException {
+    int outer = in.beginMessage(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
+    Command.RunRef run = readRunRef(in, Checkpoint.RUN_FIELD_NUMBER);
+    byte[] branch = in.readBytes(Checkpoint.BRANCH_FIELD_NUMBER);
+    int checkpoint = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
+    Author author = new Author(in.readNumber(By.TERM_FIELD_NUMBER), in.readNumber(By.INCARNATION_FIELD_NUMBER));
+    in.endMessage(checkpoint);
+    long base = in.readNumber(Checkpoint.BASE_FIELD_NUMBER);
+    long first = in.readNumber(Checkpoint.FIRST_FIELD_NUMBER);
     List<ByteString> outcomes = new ArrayList<>(1);
-    while (in.has(Checkpoint.OUTCOMES_FIELD_NUMBER)) {
-      outcomes.add(in.shared(Checkpoint.OUTCOMES_FIELD_NUMBER));
+    while (in.hasLengthDelimited(Checkpoint.OUTCOMES_FIELD_NUMBER)) {
+      outcomes.add(in.readAliasedBytes(Checkpoint.OUTCOMES_FIELD_NUMBER));
     }
-    in.end(outer);
-    return in.isRead() ? new Command.Checkpoint(timeMs, run.run(), run.slot(), BranchPath.decode(branch), author, base, first, outcomes) : null;
+    in.endMessage(outer);
+    return in.isFullyRead() ? new Command.Checkpoint(timeMs, run.run(), run.slot(), BranchPath.decode(branch), author, base, first, outcomes) : null;
   }
 
-  private static @Nullable Command ask(FieldsIn in, long timeMs) throws IOException {
-    int outer = in.begin(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-    int ask = in.begin(AskPlace.HOLDER_FIELD_NUMBER);
-    long node = in.number(WorkflowProto.Holder.NODE_FIELD_NUMBER);
-    long life = in.number(WorkflowProto.Holder.LIFE_FIELD_NUMBER);
-    in.end(ask);
-    long number = in.number(AskPlace.NUMBER_FIELD_NUMBER);
-    ask = in.begin(AskPlace.ENTRY_FIELD_NUMBER);
-    String queue = in.text(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER);
-    String key = in.text(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER);
-    int priority = (int) in.number(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER);
-    in.end(ask);
-    Command.Ref run = run(in, AskPlace.RUN_FIELD_NUMBER);
-    String effect = in.text(AskPlace.EFFECT_FIELD_NUMBER);
+  private static @Nullable Command decodePermitRequest(OrderedFieldReader in, long timeMs) throws IOException {
+    int outer = in.beginMessage(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+    int ask = in.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
+    long node = in.readNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER);
+    long life = in.readNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER);
+    in.endMessage(ask);
+    long number = in.readNumber(AskPlace.NUMBER_FIELD_NUMBER);
+    ask = in.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
+    String queue = in.readString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER);
+    String key = in.readString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER);
+    int priority = (int) in.readNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER);
+    in.endMessage(ask);
+    Command.RunRef run = readRunRef(in, AskPlace.RUN_FIELD_NUMBER);
+    String effect = in.readString(AskPlace.EFFECT_FIELD_NUMBER);
     List<Long> returned = new ArrayList<>(1);
     while (in.hasNumber(AskPlace.RETURNED_FIELD_NUMBER)) {
-      returned.add(in.number(AskPlace.RETURNED_FIELD_NUMBER));
+      returned.add(in.readNumber(AskPlace.RETURNED_FIELD_NUMBER));
     }
-    in.end(outer);
-    return in.isRead()
-        ? new Command.AskPlace(timeMs, new Holder(node, life), number, new QueueEntry(queue, key, priority, ""), run, effect, returned)
+    in.endMessage(outer);
+    return in.isFullyRead()
+        ? new Command.RequestPermit(timeMs, new Holder(node, life), number, new QueueEntry(queue, key, priority, ""), run, effect, returned)
         : null;
   }
 
@@ -143,57 +143,57 @@ public final class StepCodec {
   public static byte @Nullable [] encode(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a when a.result() instanceof Result.Value value ->
-          FieldsOut.encode(
+          OrderedFieldWriter.encode(
               out -> {
-                int assigned = out.begin(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
-                out.text(Assigned.VARIABLE_FIELD_NUMBER, a.variable());
-                value(out, Assigned.RESULT_FIELD_NUMBER, value);
-                out.end(assigned);
+                int assigned = out.beginMessage(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
+                out.writeString(Assigned.VARIABLE_FIELD_NUMBER, a.variable());
+                writeValue(out, Assigned.RESULT_FIELD_NUMBER, value);
+                out.endMessage(assigned);
               });
       case Outcome.EffectDone e when e.result() instanceof Result.Value value && e.counts().isEmpty() ->
-          FieldsOut.encode(
+          OrderedFieldWriter.encode(
               out -> {
-                int effect = out.begin(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
-                out.text(EffectDone.NAME_FIELD_NUMBER, e.name());
-                out.number(EffectDone.ATTEMPT_FIELD_NUMBER, e.attempt());
-                value(out, EffectDone.RESULT_FIELD_NUMBER, value);
-                out.bytes(EffectDone.ARGUMENTS_FIELD_NUMBER, e.arguments());
-                out.bytes(EffectDone.INPUT_FIELD_NUMBER, e.input());
-                out.end(effect);
+                int effect = out.beginMessage(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
+                out.writeString(EffectDone.NAME_FIELD_NUMBER, e.name());
+                out.writeNumber(EffectDone.ATTEMPT_FIELD_NUMBER, e.attempt());
+                writeValue(out, EffectDone.RESULT_FIELD_NUMBER, value);
+                out.writeBytes(EffectDone.ARGUMENTS_FIELD_NUMBER, e.arguments());
+                out.writeBytes(EffectDone.INPUT_FIELD_NUMBER, e.input());
+                out.endMessage(effect);
               });
       default -> null;
     };
   }
 
-  public static @Nullable Outcome outcome(ByteString bytes) {
+  public static @Nullable Outcome decodeOutcome(ByteString bytes) {
     try {
-      FieldsIn in = new FieldsIn(bytes);
-      if (in.has(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER)) {
-        return assigned(in);
+      OrderedFieldReader in = new OrderedFieldReader(bytes);
+      if (in.hasLengthDelimited(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER)) {
+        return decodeAssigned(in);
       }
-      return in.has(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER) ? effect(in) : null;
+      return in.hasLengthDelimited(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER) ? decodeEffect(in) : null;
     } catch (IOException malformed) {
       return null;
     }
   }
 
-  private static @Nullable Outcome assigned(FieldsIn in) throws IOException {
-    int outer = in.begin(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
-    String variable = in.text(Assigned.VARIABLE_FIELD_NUMBER);
-    Result value = value(in, Assigned.RESULT_FIELD_NUMBER);
-    in.end(outer);
-    return value != null && in.isRead() ? new Outcome.Assigned(variable, value) : null;
+  private static @Nullable Outcome decodeAssigned(OrderedFieldReader in) throws IOException {
+    int outer = in.beginMessage(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER);
+    String variable = in.readString(Assigned.VARIABLE_FIELD_NUMBER);
+    Result value = readValue(in, Assigned.RESULT_FIELD_NUMBER);
+    in.endMessage(outer);
+    return value != null && in.isFullyRead() ? new Outcome.Assigned(variable, value) : null;
   }
 
-  private static @Nullable Outcome effect(FieldsIn in) throws IOException {
-    int outer = in.begin(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
-    String name = in.text(EffectDone.NAME_FIELD_NUMBER);
-    int attempt = (int) in.number(EffectDone.ATTEMPT_FIELD_NUMBER);
-    Result value = value(in, EffectDone.RESULT_FIELD_NUMBER);
-    byte[] arguments = in.bytes(EffectDone.ARGUMENTS_FIELD_NUMBER);
-    byte[] input = in.bytes(EffectDone.INPUT_FIELD_NUMBER);
-    in.end(outer);
-    if (value == null || !in.isRead()) {
+  private static @Nullable Outcome decodeEffect(OrderedFieldReader in) throws IOException {
+    int outer = in.beginMessage(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
+    String name = in.readString(EffectDone.NAME_FIELD_NUMBER);
+    int attempt = (int) in.readNumber(EffectDone.ATTEMPT_FIELD_NUMBER);
+    Result value = readValue(in, EffectDone.RESULT_FIELD_NUMBER);
+    byte[] arguments = in.readBytes(EffectDone.ARGUMENTS_FIELD_NUMBER);
+    byte[] input = in.readBytes(EffectDone.INPUT_FIELD_NUMBER);
+    in.endMessage(outer);
+    if (value == null || !in.isFullyRead()) {
       return null;
     }
     return new Outcome.EffectDone(
@@ -208,58 +208,58 @@ public final class StepCodec {
    * @param stepped the run after these outcomes if they are a plain step, which does not rewrite its head; otherwise
    *     null
    */
-  public static FieldsOut record(Author author, long timeMs, List<ByteString> outcomes, @Nullable OpenRun stepped) {
-    return FieldsOut.counted(
+  public static OrderedFieldWriter journalRecord(Author author, long timeMs, List<ByteString> outcomes, @Nullable OpenRun stepped) {
+    return OrderedFieldWriter.measure(
         out -> {
-          author(out, JournalRecord.BY_FIELD_NUMBER, author);
-          out.signed(JournalRecord.TIME_MS_FIELD_NUMBER, timeMs);
-          outcomes(out, JournalRecord.OUTCOME_FIELD_NUMBER, outcomes);
+          writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
+          out.writeSigned(JournalRecord.TIME_MS_FIELD_NUMBER, timeMs);
+          writeOutcomes(out, JournalRecord.OUTCOME_FIELD_NUMBER, outcomes);
           if (stepped != null) {
-            out.number(JournalRecord.CHECKPOINTS_FIELD_NUMBER, stepped.checkpoints());
-            out.number(JournalRecord.REVISION_FIELD_NUMBER, stepped.revision());
+            out.writeNumber(JournalRecord.CHECKPOINTS_FIELD_NUMBER, stepped.checkpoints());
+            out.writeNumber(JournalRecord.REVISION_FIELD_NUMBER, stepped.revision());
           }
         });
   }
 
   // ---------------------------------------------------------------------------------------- nested messages
 
-  private static void run(FieldsOut out, int field, long run, int slot) throws IOException {
-    int ref = out.begin(field);
-    out.number(RunRef.RUN_FIELD_NUMBER, run);
-    out.number(RunRef.SLOT_FIELD_NUMBER, slot);
-    out.end(ref);
+  private static void writeRunRef(OrderedFieldWriter out, int field, long run, int slot) throws IOException {
+    int ref = out.beginMessage(field);
+    out.writeNumber(RunRef.RUN_FIELD_NUMBER, run);
+    out.writeNumber(RunRef.SLOT_FIELD_NUMBER, slot);
+    out.endMessage(ref);
   }
 
-  private static Command.Ref run(FieldsIn in, int field) throws IOException {
-    int outer = in.begin(field);
-    Command.Ref run = new Command.Ref(in.number(RunRef.RUN_FIELD_NUMBER), (int) in.number(RunRef.SLOT_FIELD_NUMBER));
-    in.end(outer);
+  private static Command.RunRef readRunRef(OrderedFieldReader in, int field) throws IOException {
+    int outer = in.beginMessage(field);
+    Command.RunRef run = new Command.RunRef(in.readNumber(RunRef.RUN_FIELD_NUMBER), (int) in.readNumber(RunRef.SLOT_FIELD_NUMBER));
+    in.endMessage(outer);
     return run;
   }
 
-  private static void author(FieldsOut out, int field, Author author) throws IOException {
-    int by = out.begin(field);
-    out.number(By.TERM_FIELD_NUMBER, author.epoch());
-    out.number(By.INCARNATION_FIELD_NUMBER, author.incarnation());
-    out.end(by);
+  private static void writeAuthor(OrderedFieldWriter out, int field, Author author) throws IOException {
+    int by = out.beginMessage(field);
+    out.writeNumber(By.TERM_FIELD_NUMBER, author.epoch());
+    out.writeNumber(By.INCARNATION_FIELD_NUMBER, author.incarnation());
+    out.endMessage(by);
   }
 
-  private static void outcomes(FieldsOut out, int field, List<ByteString> outcomes) throws IOException {
+  private static void writeOutcomes(OrderedFieldWriter out, int field, List<ByteString> outcomes) throws IOException {
     for (int i = 0; i < outcomes.size(); i++) {
-      out.element(field, outcomes.get(i));
+      out.writeElement(field, outcomes.get(i));
     }
   }
 
-  private static void value(FieldsOut out, int field, Result.Value value) throws IOException {
-    int result = out.begin(field);
-    out.chosen(WorkflowProto.Result.VALUE_FIELD_NUMBER, value.json());
-    out.end(result);
+  private static void writeValue(OrderedFieldWriter out, int field, Result.Value value) throws IOException {
+    int result = out.beginMessage(field);
+    out.writeOneofBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER, value.json());
+    out.endMessage(result);
   }
 
-  private static @Nullable Result value(FieldsIn in, int field) throws IOException {
-    int outer = in.begin(field);
-    Result value = in.has(WorkflowProto.Result.VALUE_FIELD_NUMBER) ? new Result.Value(in.bytes(WorkflowProto.Result.VALUE_FIELD_NUMBER)) : null;
-    in.end(outer);
+  private static @Nullable Result readValue(OrderedFieldReader in, int field) throws IOException {
+    int outer = in.beginMessage(field);
+    Result value = in.hasLengthDelimited(WorkflowProto.Result.VALUE_FIELD_NUMBER) ? new Result.Value(in.readBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER)) : null;
+    in.endMessage(outer);
     return value;
   }
 }

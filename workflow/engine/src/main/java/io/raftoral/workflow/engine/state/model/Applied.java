@@ -19,9 +19,9 @@ public sealed interface Applied {
   /**
    * A start created a run or found an existing one.
    *
-   * @param waits whether the new run waits in a queue; it then needs no threads until it is woken
+   * @param queued whether the new run waits in a queue; it then needs no threads until it is woken
    */
-  record Started(RunInfo info, boolean created, long term, boolean waits) implements Applied {
+  record Started(RunInfo info, boolean created, long term, boolean queued) implements Applied {
     public Started(RunInfo info, boolean created, long term) {
       this(info, created, term, false);
     }
@@ -35,25 +35,25 @@ public sealed interface Applied {
   record IntentHeld(RunInfo info, BranchPath branch, Author author, long position) implements Applied {}
 
   /** A checkpoint or intent was rejected and changed nothing. {@code position} is its first position. */
-  record Rejected(long run, BranchPath branch, Author author, long position, Reason reason) implements Applied {}
+  record Rejected(long run, BranchPath branch, Author author, long position, RejectionReason reason) implements Applied {}
 
   /** An in-flight side effect reported progress. */
-  record Reported(long run, BranchPath branch, long atMs) implements Applied {}
+  record ProgressReported(long run, BranchPath branch, long atMs) implements Applied {}
 
   /** A child of an open run ended. */
-  record ChildOver(RunInfo parent, String child) implements Applied {}
+  record ChildEnded(RunInfo parent, String child) implements Applied {}
 
   /** An open run was sent a signal or a cancellation request. */
-  record Changed(RunInfo info, RunHead.Asks asks) implements Applied {}
+  record RequestsChanged(RunInfo info, RunHead.Requests requests) implements Applied {}
 
   /** A client request was applied or rejected. */
-  record Requested(String workflowId, String requestId, Reception reception) implements Applied {}
+  record RequestHandled(String workflowId, String requestId, RequestStatus status) implements Applied {}
 
   /** The owner table changed. */
-  record Owned(OwnerTable owners) implements Applied {}
+  record OwnersChanged(OwnerTable owners) implements Applied {}
 
   /** These finished runs will probably be removed next. */
-  record Expiring(List<Command.Ref> runs) implements Applied {}
+  record Expiring(List<Command.RunRef> runs) implements Applied {}
 
   /** The runs with these numbers were removed. */
   record Removed(List<Long> runs) implements Applied {}
@@ -62,7 +62,7 @@ public sealed interface Applied {
   record Announced(Command.NodeTypes node) implements Applied {}
 
   /** The group's {@link Format} was raised. */
-  record Raised(int format) implements Applied {}
+  record FormatRaised(int format) implements Applied {}
 
   /**
    * A schedule was created, changed or deleted.
@@ -71,7 +71,7 @@ public sealed interface Applied {
    * @param failing whether its latest runs failed
    * @param missingQueue the name of its queue if that does not exist, otherwise empty
    */
-  record Rescheduled(String id, String zone, boolean failing, String missingQueue) implements Applied {}
+  record ScheduleChanged(String id, String zone, boolean failing, String missingQueue) implements Applied {}
 
   /** A queue may be able to dispatch at {@code dueMs} without any other event; {@code Long.MAX_VALUE} means never. */
   record QueueDue(String queue, long dueMs) implements Applied {}
@@ -79,66 +79,66 @@ public sealed interface Applied {
   /**
    * The heartbeat state of a process that holds or has requested permits.
    *
-   * @param seenMs the time of its last heartbeat
-   * @param keptMs its heartbeat timeout; infinite if it has no permits left
-   * @param unusedMs when the permits that it may not use yet are revoked, unless a heartbeat arrives first; never if
+   * @param lastHeartbeatMs the time of its last heartbeat
+   * @param timeoutMs its heartbeat timeout; infinite if it has no permits left
+   * @param unconfirmedExpiryMs when the permits that it may not use yet are revoked, unless a heartbeat arrives first; never if
    *     it has none
    */
-  record HolderSeen(Holder holder, long seenMs, long keptMs, long unusedMs) implements Applied {
+  record HolderHeartbeat(Holder holder, long lastHeartbeatMs, long timeoutMs, long unconfirmedExpiryMs) implements Applied {
     /** How long a process retains a permit that it may not use until its next heartbeat. */
-    public static final long UNUSED_MS = 2_000;
+    public static final long UNCONFIRMED_TIMEOUT_MS = 2_000;
 
-    public static HolderSeen of(Holder holder, long seenMs, long keptMs, long doubtedMs) {
-      return new HolderSeen(holder, seenMs, keptMs, doubtedMs == LiveQueue.NEVER ? LiveQueue.NEVER : doubtedMs + UNUSED_MS);
+    public static HolderHeartbeat of(Holder holder, long seenMs, long keptMs, long unconfirmedSinceMs) {
+      return new HolderHeartbeat(holder, seenMs, keptMs, unconfirmedSinceMs == LiveQueue.NEVER ? LiveQueue.NEVER : unconfirmedSinceMs + UNCONFIRMED_TIMEOUT_MS);
     }
 
     /** Returns when the process next loses permits, unless a heartbeat arrives first. */
-    public long dueMs() {
-      return unusedMs != LiveQueue.NEVER || keptMs == LiveQueue.NEVER ? unusedMs : seenMs + keptMs;
+    public long expiryMs() {
+      return unconfirmedExpiryMs != LiveQueue.NEVER || timeoutMs == LiveQueue.NEVER ? unconfirmedExpiryMs : lastHeartbeatMs + timeoutMs;
     }
 
     /**
      * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could be committed
      * without a leader, so every process gets additional time.
      */
-    public long dueMs(long ledMs) {
-      return Math.max(dueMs(), ledMs + (unusedMs == LiveQueue.NEVER ? keptMs / 2 : UNUSED_MS));
+    public long expiryMs(long leaderSinceMs) {
+      return Math.max(expiryMs(), leaderSinceMs + (unconfirmedExpiryMs == LiveQueue.NEVER ? timeoutMs / 2 : UNCONFIRMED_TIMEOUT_MS));
     }
   }
 
   /**
    * A side effect's permit request was granted or rejected.
    *
-   * @param lending whether the process may reuse the permit for other effects
-   * @param heardFromMs the permit may be used once the process has a heartbeat at or after this time
+   * @param reuse whether the process may reuse the permit for other effects
+   * @param requiredHeartbeatMs the permit may be used once the process has a heartbeat at or after this time
    */
-  record PlaceGiven(Holder holder, long number, boolean given, Lending lending, long heardFromMs) implements Applied {
-    public static PlaceGiven refused(Holder holder, long number) {
-      return new PlaceGiven(holder, number, false, Lending.NOT, 0);
+  record PermitDecision(Holder holder, long number, boolean granted, PermitReuse reuse, long requiredHeartbeatMs) implements Applied {
+    public static PermitDecision refused(Holder holder, long number) {
+      return new PermitDecision(holder, number, false, PermitReuse.NONE, 0);
     }
   }
 
   /** The reuse policy for a queue's cached permits changed. */
-  record LendingChanged(String queue, Lending lending) implements Applied {}
+  record PermitReuseChanged(String queue, PermitReuse reuse) implements Applied {}
 
   /**
    * A process lost permits and queue positions because its heartbeat timed out.
    *
    * @param numbers the affected requests; empty if the group has no record of any permit of the process
    */
-  record PlacesLost(Holder holder, List<Long> numbers) implements Applied {}
+  record PermitsRevoked(Holder holder, List<Long> numbers) implements Applied {}
 
   /**
    * A run that was just {@linkplain Rested put to sleep} keeps the queue positions of these permit requests, which no
    * longer belong to the process.
    */
-  record TurnsKept(long run, Holder holder, List<Long> numbers) implements Applied {}
+  record WaitersParked(long run, Holder holder, List<Long> numbers) implements Applied {}
 
   /** A run responded to an update. */
-  record Answered(RunInfo info, String requestId, Result answer) implements Applied {}
+  record UpdateAnswered(RunInfo info, String requestId, Result answer) implements Applied {}
 
   /** The result of applying a client request. */
-  enum Reception {
+  enum RequestStatus {
     ACCEPTED,
     /** The request is a retry of one that was already applied. */
     KNOWN,
@@ -186,19 +186,19 @@ public sealed interface Applied {
    * A run ended. If a checkpoint ended it, this event follows that {@link Advanced}.
    *
    * @param term the term of the entry that ended the run
-   * @param tookMs how long the run was open, on the group's clock
+   * @param durationMs how long the run was open, on the group's clock
    * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
    */
-  record Ended(RunInfo info, RunStatus status, Result result, long term, long tookMs, String release) implements Applied {}
+  record Ended(RunInfo info, RunStatus status, Result result, long term, long durationMs, String release) implements Applied {}
 
   /** A run went to sleep: it needs no threads until {@code wakeMs} or until a command changes it. */
-  record Rested(RunInfo info, long wakeMs) implements Applied {}
+  record FellAsleep(RunInfo info, long wakeMs) implements Applied {}
 
   /** A sleeping run was woken and needs threads again. Precedes the event that woke it. */
   record Woken(RunInfo info, RunHead head) implements Applied {}
 
   /** Why a checkpoint or intent was rejected. */
-  enum Reason {
+  enum RejectionReason {
     /** The command was computed in a term other than its entry's, or by a process that no longer owns the run. */
     FENCE,
     /** The command does not continue the journal. */

@@ -59,7 +59,7 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
   }
 
   /** Returns the binary form used in commands and keys; empty for the main branch. */
-  public byte[] encoded() {
+  public byte[] encode() {
     ByteBuffer buffer = ByteBuffer.allocate(Integer.BYTES * 2 * path.size());
     for (Fork fork : path) {
       buffer.putInt(fork.position()).putInt(fork.child());
@@ -67,7 +67,7 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     return buffer.array();
   }
 
-  /** Decodes the result of {@link #encoded}. */
+  /** Decodes the result of {@link #encode}. */
   public static BranchPath decode(byte[] encoded) {
     if (encoded.length == 0) {
       return MAIN;

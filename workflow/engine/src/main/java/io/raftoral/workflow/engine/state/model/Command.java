@@ -62,11 +62,11 @@ public sealed interface Command {
    * @param strict see {@link Signal}
    * @param queue the queue in which the run waits; null if it starts immediately, and always before format 3
    */
-  record StartAgain(
+  record StartWithOptions(
       Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue)
       implements Command {
     /** Creates a start without a queue, with a signal that is not strict. */
-    public StartAgain(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
+    public StartWithOptions(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
       this(start, requestId, reuse, signal, value, false, null);
     }
 
@@ -85,7 +85,7 @@ public sealed interface Command {
    * @param run the target run, or {@link #ANY_RUN}; the command has no effect if a restart or a new start has replaced
    *     that run
    * @param strict whether the run ignores a value with a field that its type does not declare
-   * @param by the requester; empty if it is not to be recorded
+   * @param requester the requester; empty if it is not to be recorded
    */
   record Signal(
       long timeMs,
@@ -96,7 +96,7 @@ public sealed interface Command {
       boolean update,
       long run,
       boolean strict,
-      String by)
+      String requester)
       implements Command {
     /** Creates a signal for the current run of the ID. */
     public Signal(long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update) {
@@ -109,7 +109,7 @@ public sealed interface Command {
    *
    * @param run the target run; see {@link Signal}
    */
-  record Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate, long run, String by)
+  record Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate, long run, String requester)
       implements Command {
     /** Creates a request for the current run of the ID. */
     public Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
@@ -118,25 +118,25 @@ public sealed interface Command {
   }
 
   /**
-   * Times out a run that has passed its deadline. If {@code undo} is set, the run is cancelled instead, so that it can
+   * Times out a run that has passed its deadline. If {@code compensate} is set, the run is cancelled instead, so that it can
    * compensate.
    *
    * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run may have started
    *     work that needs compensation. 0 in older formats
    */
-  record Expire(long timeMs, long run, int slot, boolean undo, long epoch) implements Command {}
+  record Expire(long timeMs, long run, int slot, boolean compensate, long epoch) implements Command {}
 
   /**
    * Assigns slots to processes.
    *
-   * @param from the table version on which the change is based; slots that have changed since then keep their owners
+   * @param baseVersion the table version on which the change is based; slots that have changed since then keep their owners
    * @param types the types that get dedicated slots, if they have none yet
    * @param marked replaces {@link OwnerTable#marked}; null leaves it unchanged. Needs format 4
    */
-  record AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types, @Nullable BitSet marked)
+  record AssignSlots(long timeMs, long baseVersion, List<AssignSlots.Assignment> assignments, List<TypeVersion> types, @Nullable BitSet marked)
       implements Command {
     /** Creates a command that leaves the marked slots unchanged. */
-    public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts, List<TypeVersion> types) {
+    public AssignSlots(long timeMs, long from, List<AssignSlots.Assignment> parts, List<TypeVersion> types) {
       this(timeMs, from, parts, types, null);
     }
 
@@ -146,7 +146,7 @@ public sealed interface Command {
     }
 
     /** Creates a command that only assigns slots. */
-    public AssignSlots(long timeMs, long from, List<AssignSlots.Part> parts) {
+    public AssignSlots(long timeMs, long from, List<AssignSlots.Assignment> parts) {
       this(timeMs, from, parts, List.of());
     }
 
@@ -155,7 +155,7 @@ public sealed interface Command {
      *
      * @param slots empty means all slots; must not be modified
      */
-    public record Part(BitSet slots, Holder to) {}
+    public record Assignment(BitSet slots, Holder to) {}
   }
 
   /**
@@ -173,19 +173,19 @@ public sealed interface Command {
    * Puts a run to sleep because all of its branches are in long waits. No node needs threads for it until a command
    * changes or wakes it.
    *
-   * @param term the epoch under which the run was seen waiting
+   * @param epoch the epoch under which the run was seen waiting
    * @param revision the run's revision at that time; the run stays awake if it has changed since
    * @param wakeMs when to wake the run; {@link RunHead#NEVER} if it is not waiting for a time
    * @param activities what the branches are waiting for, truncated if there are many; empty in format 1
    * @param holder the process that saw the run waiting
-   * @param places the numbers of that process's permit requests for the run's effects; the run stays awake unless all
+   * @param permitRequests the numbers of that process's permit requests for the run's effects; the run stays awake unless all
    *     are still pending
    */
-  record Rest(
-      long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities, Holder holder, List<Long> places)
+  record Sleep(
+      long timeMs, long run, int slot, long epoch, long revision, long wakeMs, List<RunActivity> activities, Holder holder, List<Long> permitRequests)
       implements Command {
     /** Creates the command for a run without pending permit requests. */
-    public Rest(long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities) {
+    public Sleep(long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities) {
       this(timeMs, run, slot, term, revision, wakeMs, activities, Holder.NOBODY, List.of());
     }
 }
@@ -198,17 +198,17 @@ public sealed interface Command {
    * @param runs a bounded batch, so that the command is applied quickly
    * @param next the likely next batch, which nodes prefetch so that the applier does not wait for the disk
    */
-  record Forget(long timeMs, long endedBeforeMs, boolean keepAwaited, List<Ref> runs, List<Ref> next)
+  record RemoveFinished(long timeMs, long endedBeforeMs, boolean keepAwaited, List<RunRef> runs, List<RunRef> next)
       implements Command {}
 
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
   record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
 
   /** Replaces the roster, if {@code roster} has the revision that follows the current one. */
-  record Enroll(long timeMs, Roster roster) implements Command {}
+  record UpdateRoster(long timeMs, Roster roster) implements Command {}
 
   /** The number and slot of a run, which together locate its records in the store. */
-  record Ref(long run, int slot) {}
+  record RunRef(long run, int slot) {}
 
   /** Wakes a sleeping run, so that it gets threads again. */
   record Wake(long timeMs, long run, int slot) implements Command {}
@@ -216,11 +216,11 @@ public sealed interface Command {
   /**
    * Restarts a workflow from a journal position, as a new run with the same ID.
    *
-   * @param source the number of the source run; the command has no effect if that is no longer the latest run
+   * @param sourceRun the number of the source run; the command has no effect if that is no longer the latest run
    * @param version the type version of the new run
-   * @param parts the journal prefixes to copy, the main branch first
+   * @param prefixes the journal prefixes to copy, the main branch first
    * @param signals the signals that the source run received after that position or has not received yet
-   * @param sent the source run's signal count when it was read, or {@link #OVER}; the command has no effect if this
+   * @param signalCount the source run's signal count when it was read, or {@link #SOURCE_ENDED}; the command has no effect if this
    *     has changed
    * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
    * @param startInput the same for the ID's first input, if the source run continues another run
@@ -228,13 +228,13 @@ public sealed interface Command {
   record Restart(
       long timeMs,
       String workflowId,
-      long source,
+      long sourceRun,
       int version,
-      List<Part> parts,
+      List<BranchPrefix> prefixes,
       List<InboxEntry> signals,
-      long sent,
+      long signalCount,
       String requestId,
-      String by,
+      String requester,
       byte[] input,
       byte[] startInput)
       implements Command {
@@ -244,7 +244,7 @@ public sealed interface Command {
         String workflowId,
         long source,
         int version,
-        List<Part> parts,
+        List<BranchPrefix> parts,
         List<InboxEntry> signals,
         long sent,
         String requestId) {
@@ -252,12 +252,12 @@ public sealed interface Command {
     }
 
     /** The signal count of a source run that had ended, and so accepts no more signals. */
-    public static final long OVER = -1;
+    public static final long SOURCE_ENDED = -1;
 
     /** A prefix of a branch's journal, as encoded outcomes. */
-    public record Part(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
+    public record BranchPrefix(BranchPath branch, List<ByteString> outcomes, List<Long> timesMs) {
       /** Creates a prefix whose outcomes get the time of the restart. */
-      public Part(BranchPath branch, List<ByteString> outcomes) {
+      public BranchPrefix(BranchPath branch, List<ByteString> outcomes) {
         this(branch, outcomes, List.of());
       }
     }
@@ -266,12 +266,12 @@ public sealed interface Command {
   /**
    * Records the progress of an in-flight side effect.
    *
-   * @param term the epoch under which the effect runs
+   * @param epoch the epoch under which the effect runs
    * @param position the position of the current attempt
    * @param first the position of the first attempt
    * @param json must not be modified
    */
-  record Progress(long timeMs, long run, int slot, BranchPath branch, long term, long position, long first, byte[] json)
+  record Progress(long timeMs, long run, int slot, BranchPath branch, long epoch, long position, long first, byte[] json)
       implements Command {}
 
   /** Records that a node's replica of a run diverged from the journal. The run may be open or finished. */
@@ -307,15 +307,15 @@ public sealed interface Command {
    *
    * @param clusterId becomes the cluster's ID, unless it already has one
    */
-  record Raise(long timeMs, int format, String clusterId) implements Command {}
+  record RaiseFormat(long timeMs, int format, String clusterId) implements Command {}
 
   /**
    * Creates or replaces a schedule.
    *
    * @param replace whether to replace an existing schedule with this ID; false before format 3
-   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
+   * @param expectedRevision the revision that the schedule must still have; empty for any, and always before format 3
    */
-  record CreateSchedule(long timeMs, Schedule schedule, String requestId, boolean replace, String seen) implements Command {
+  record CreateSchedule(long timeMs, Schedule schedule, String requestId, boolean replace, String expectedRevision) implements Command {
     /** Creates a command that does not replace an existing schedule. */
     public CreateSchedule(long timeMs, Schedule schedule, String requestId) {
       this(timeMs, schedule, requestId, false, "");
@@ -328,10 +328,10 @@ public sealed interface Command {
    * @param nextMs the next due time of a resumed schedule; {@link Schedule#NEVER} if there is none
    * @param timesMs the times to backfill
    * @param version the type version to start; 0 leaves it unchanged
-   * @param seen the revision that the schedule must still have; empty for any, and always before format 3
+   * @param expectedRevision the revision that the schedule must still have; empty for any, and always before format 3
    */
   record ChangeSchedule(
-      long timeMs, String id, String requestId, ScheduleAction action, long nextMs, List<Long> timesMs, int version, String seen)
+      long timeMs, String id, String requestId, ScheduleAction action, long nextMs, List<Long> timesMs, int version, String expectedRevision)
       implements Command {}
 
   /** The operation of a {@link ChangeSchedule}. */
@@ -348,9 +348,9 @@ public sealed interface Command {
    * @param nextMs the next due time; {@link Schedule#NEVER} if there is none
    * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further times were missed
    *     beyond the catch-up window
-   * @param leftOut the number of those further missed times
+   * @param missedCount the number of those further missed times
    */
-  record ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long leftOut)
+  record ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long missedCount)
       implements Command {
     /** Creates the command for a schedule without further missed times. */
     public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
@@ -364,10 +364,10 @@ public sealed interface Command {
   record RetimeSchedule(long timeMs, String id, long dueMs, long nextMs) implements Command {}
 
   /** Creates a queue or replaces its limits. */
-  record PutQueue(long timeMs, Request.PutQueue wanted) implements Command {}
+  record PutQueue(long timeMs, Request.PutQueue request) implements Command {}
 
   /** Applies an operator's action to an existing queue. */
-  record ChangeQueue(long timeMs, Request.ChangeQueue wanted) implements Command {}
+  record ChangeQueue(long timeMs, Request.ChangeQueue request) implements Command {}
 
   /** Advances the clock for queues that may now be able to dispatch. */
   record QueueDue(long timeMs, List<String> names) implements Command {}
@@ -376,26 +376,26 @@ public sealed interface Command {
    * Requests a queue permit for a side effect that a process is about to run.
    *
    * @param number the process's sequence number for the request
-   * @param returned the permits to {@linkplain ReturnPlace release} first
+   * @param released the permits to {@linkplain ReturnPlace release} first
    */
-  record AskPlace(long timeMs, Holder holder, long number, QueueEntry entry, Ref run, String effect, List<Long> returned) implements Command {}
+  record RequestPermit(long timeMs, Holder holder, long number, QueueEntry entry, RunRef run, String effect, List<Long> released) implements Command {}
 
   /** Releases the permits of side effects that have returned or will not run. */
-  record ReturnPlace(long timeMs, Holder holder, List<Long> numbers) implements Command {}
+  record ReleasePermits(long timeMs, Holder holder, List<Long> numbers) implements Command {}
 
   /**
    * Records which side effect last used a cached permit that a process passes between its effects. Also applies to a
    * pending permit request.
    *
-   * @param passes how often the permit has been passed on since it was granted
+   * @param transfers how often the permit has been passed on since it was granted
    */
-  record PassPlace(long timeMs, Holder holder, long number, Ref run, String effect, long passes) implements Command {}
+  record TransferPermit(long timeMs, Holder holder, long number, RunRef run, String effect, long transfers) implements Command {}
 
   /** The heartbeat of a process that holds permits. */
-  record KeepPlaces(long timeMs, Holder holder) implements Command {}
+  record RenewPermits(long timeMs, Holder holder) implements Command {}
 
   /** Revokes the permits of processes whose heartbeats have timed out. */
-  record LosePlaces(long timeMs, List<Holder> holders) implements Command {}
+  record RevokePermits(long timeMs, List<Holder> holders) implements Command {}
 
   /** Records that an at-most-once effect is about to run. */
   record Intent(long timeMs, long run, int slot, BranchPath branch, Author author, long base, long position) implements Command {}

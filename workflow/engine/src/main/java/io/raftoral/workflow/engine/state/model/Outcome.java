@@ -9,7 +9,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
@@ -43,9 +43,9 @@ public sealed interface Outcome {
    * @param position starts at 1
    * @param author the incarnation that computed the outcome
    * @param timeMs the group's clock when the outcome was applied
-   * @param bytes the size of the encoded outcome
+   * @param sizeBytes the size of the encoded outcome
    */
-  record JournalEntry(long position, Author author, long timeMs, Outcome outcome, int bytes) {}
+  record JournalEntry(long position, Author author, long timeMs, Outcome outcome, int sizeBytes) {}
 
   /**
    * A signal or update that a run has not received yet.
@@ -135,7 +135,7 @@ public sealed interface Outcome {
       return startInput.length == 0 && signals.isEmpty() ? NONE : new Reencrypted(startInput, signals);
     }
 
-    private WorkflowProto.Ended.Builder message() {
+    private WorkflowProto.Ended.Builder toProto() {
       WorkflowProto.Ended.Builder out = WorkflowProto.Ended.newBuilder().setStartInput(UnsafeByteOperations.unsafeWrap(startInput));
       signals.forEach((sequence, value) ->
           out.addSignals(WorkflowProto.Ended.SignalValue.newBuilder().setSequence(sequence).setValue(UnsafeByteOperations.unsafeWrap(value))));
@@ -154,18 +154,18 @@ public sealed interface Outcome {
    *
    * @param nextVersion for continue-as-new, the type version of the next run
    * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
-   * @param handsOnChildren for continue-as-new, whether the next run inherits the children
+   * @param transfersChildren for continue-as-new, whether the next run inherits the children
    * @param counts for continue-as-new, the effect counters of this run and its predecessors
    * @param reencrypted for continue-as-new, the inherited values that were encrypted with a new key
    */
   record Ended(
-      RunStatus status, Result result, int nextVersion, String release, boolean handsOnChildren, Map<String, Long> counts, Reencrypted reencrypted)
+      RunStatus status, Result result, int nextVersion, String release, boolean transfersChildren, Map<String, Long> counts, Reencrypted reencrypted)
       implements Outcome {
     /** The {@code nextVersion} that keeps the run's current version. */
     public static final int SAME_VERSION = 0;
 
     /** The reason that is recorded when a run times out. */
-    public static final String LATE = "the run took longer than it was allowed to";
+    public static final String TIMEOUT_REASON = "the run took longer than it was allowed to";
 
     /** Creates an end without a release or continue-as-new options. */
     public Ended(RunStatus status, Result result) {
@@ -186,9 +186,9 @@ public sealed interface Outcome {
   /**
    * A signal or update was taken from the inbox.
    *
-   * @param unreadable why the run could not decode the signal and therefore ignored it; empty if it was decoded
+   * @param decodeError why the run could not decode the signal and therefore ignored it; empty if it was decoded
    */
-  record Received(InboxEntry entry, String unreadable) implements Outcome {
+  record Received(InboxEntry entry, String decodeError) implements Outcome {
     /** Creates the outcome for a signal that was decoded. */
     public Received(InboxEntry entry) {
       this(entry, "");
@@ -236,14 +236,14 @@ public sealed interface Outcome {
       this(workflowId, result, result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED);
     }
 
-    private WorkflowProto.ChildEnded.Builder message() {
+    private WorkflowProto.ChildEnded.Builder toProto() {
       WorkflowProto.ChildEnded.Builder out = WorkflowProto.ChildEnded.newBuilder().setWorkflowId(workflowId).setResult(Result.encode(result));
-      return status == RunStatus.COMPLETED || status == RunStatus.FAILED ? out : out.setStatus(Stored.status(status));
+      return status == RunStatus.COMPLETED || status == RunStatus.FAILED ? out : out.setStatus(RecordCodec.status(status));
     }
 
     private static ChildEnded of(WorkflowProto.ChildEnded in) {
       Result result = Result.decode(in.getResult());
-      return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, Stored.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
+      return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, RecordCodec.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
     }
   }
 
@@ -294,10 +294,10 @@ public sealed interface Outcome {
   /** Encodes the outcome for commands and the store. */
   default byte[] encode() {
     byte[] ofStep = StepCodec.encode(this);
-    return ofStep != null ? ofStep : message().toByteArray();
+    return ofStep != null ? ofStep : toProto().toByteArray();
   }
 
-  private WorkflowProto.Outcome message() {
+  private WorkflowProto.Outcome toProto() {
     WorkflowProto.Outcome.Builder builder = WorkflowProto.Outcome.newBuilder();
     switch (this) {
       case Assigned a ->
@@ -311,7 +311,7 @@ public sealed interface Outcome {
                   .setResult(Result.encode(e.result()))
                   .setArguments(UnsafeByteOperations.unsafeWrap(e.arguments()))
                   .setInput(UnsafeByteOperations.unsafeWrap(e.input()))
-                  .addAllCounts(Stored.counts(e.counts())));
+                  .addAllCounts(RecordCodec.counts(e.counts())));
       case Computed c ->
           builder.setComputed(WorkflowProto.Computed.newBuilder().setName(c.name()).setResult(Result.encode(c.result())));
       case TimerSet t ->
@@ -328,13 +328,13 @@ public sealed interface Outcome {
           builder.setLimitReached(WorkflowProto.LimitReached.newBuilder().setMessage(l.message()));
       case Ended e ->
           builder.setEnded(
-              e.reencrypted().message()
-                  .setStatus(Stored.status(e.status()))
+              e.reencrypted().toProto()
+                  .setStatus(RecordCodec.status(e.status()))
                   .setResult(Result.encode(e.result()))
                   .setNextVersion(e.nextVersion())
                   .setRelease(e.release())
-                  .setHandsOnChildren(e.handsOnChildren())
-                  .addAllCounts(Stored.counts(e.counts())));
+                  .setHandsOnChildren(e.transfersChildren())
+                  .addAllCounts(RecordCodec.counts(e.counts())));
       case Received r ->
           builder.setReceived(
               WorkflowProto.Received.newBuilder()
@@ -344,7 +344,7 @@ public sealed interface Outcome {
                   .setRequestId(r.entry().requestId())
                   .setUpdate(r.entry().update())
                   .setStrict(r.entry().strict())
-                  .setUnreadable(r.unreadable()));
+                  .setUnreadable(r.decodeError()));
       case NothingReceived n ->
           builder.setNothingReceived(WorkflowProto.NothingReceived.newBuilder().setName(n.signal()));
       case Answered a ->
@@ -360,7 +360,7 @@ public sealed interface Outcome {
       case BranchEnded b ->
           builder.setBranchEnded(WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
       case ChildStarted c -> builder.setChildStarted(child(c.start()));
-      case ChildEnded c -> builder.setChildEnded(c.message());
+      case ChildEnded c -> builder.setChildEnded(c.toProto());
       case VersionMarked v ->
           builder.setVersionMarked(
               WorkflowProto.VersionMarked.newBuilder().setChangeId(v.changeId()).setVersion(v.version()));
@@ -370,14 +370,14 @@ public sealed interface Outcome {
 
   /** Decodes the result of {@link #encode}. */
   static Outcome decode(ByteString bytes) {
-    Outcome ofStep = StepCodec.outcome(bytes);
+    Outcome ofStep = StepCodec.decodeOutcome(bytes);
     return ofStep != null ? ofStep : parse(bytes);
   }
 
   private static Outcome parse(ByteString bytes) {
     WorkflowProto.Outcome outcome;
     try {
-      outcome = Stored.parse(WorkflowProto.Outcome.parser(), bytes);
+      outcome = RecordCodec.parse(WorkflowProto.Outcome.parser(), bytes);
     } catch (InvalidProtocolBufferException malformed) {
       throw new UnknownCommandException("an outcome that cannot be read (" + malformed.getMessage() + ")");
     }
@@ -394,7 +394,7 @@ public sealed interface Outcome {
             Result.decode(e.getResult()),
             e.getArguments().isEmpty() ? ArgumentPrints.UNKNOWN : e.getArguments().toByteArray(),
             e.getInput().isEmpty() ? EffectDone.NO_INPUT : e.getInput().toByteArray(),
-            Stored.counts(e.getCountsList()));
+            RecordCodec.counts(e.getCountsList()));
       }
       case COMPUTED -> {
         WorkflowProto.Computed c = outcome.getComputed();
@@ -412,7 +412,7 @@ public sealed interface Outcome {
       }
       case LIMIT_REACHED -> new LimitReached(outcome.getLimitReached().getMessage());
       case ENDED -> {
-        RunStatus status = Stored.status(outcome.getEnded().getStatus());
+        RunStatus status = RecordCodec.status(outcome.getEnded().getStatus());
         Result result = Result.decode(outcome.getEnded().getResult());
         yield new Ended(
             status.ended() ? status : Ended.of(result).status(),
@@ -420,7 +420,7 @@ public sealed interface Outcome {
             outcome.getEnded().getNextVersion(),
             outcome.getEnded().getRelease(),
             outcome.getEnded().getHandsOnChildren(),
-            Stored.counts(outcome.getEnded().getCountsList()),
+            RecordCodec.counts(outcome.getEnded().getCountsList()),
             Reencrypted.decode(outcome.getEnded()));
       }
       case RECEIVED -> {
@@ -449,7 +449,7 @@ public sealed interface Outcome {
     Command.Start start =
         new Command.Start(0, c.workflowId(), c.type(), c.version(), c.input(), c.timeoutMs(), Map.of());
     WorkflowProto.ChildStarted.Builder builder =
-        WorkflowProto.ChildStarted.newBuilder().setStart(CommandCodec.start(start)).setOnParentClose(Stored.onParentClose(c.onParentClose()));
+        WorkflowProto.ChildStarted.newBuilder().setStart(CommandCodec.start(start)).setOnParentClose(RecordCodec.onParentClose(c.onParentClose()));
     return c.queue() == null ? builder.build() : builder.setQueue(QueueCodec.encode(c.queue())).build();
   }
 
@@ -461,7 +461,7 @@ public sealed interface Outcome {
         start.version(),
         start.input(),
         start.timeoutMs(),
-        Stored.onParentClose(c.getOnParentClose()),
+        RecordCodec.onParentClose(c.getOnParentClose()),
         c.hasQueue() ? QueueCodec.decode(c.getQueue()) : null);
   }
 

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.state.model;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class OwnerTable {
   public static final int SLOTS = KeyLayout.SLOTS;
 
   /** The number of dedicated slots of a type that not every node can execute. */
-  public static final int SLOTS_OF_TYPE = 16;
+  public static final int SLOTS_PER_TYPE = 16;
 
   /** The maximum number of type versions with dedicated slots. Dedicated slots are never released. */
   public static final int MAX_TYPES = 256;
@@ -47,7 +47,7 @@ public final class OwnerTable {
   private final long version;
 
   // Indexed by slot; empty if there is no table. Never modified.
-  private final Holder[] holders;
+  private final Holder[] owners;
   private final long[] epochs;
 
   /** The types with dedicated slots, in slot order. */
@@ -63,7 +63,7 @@ public final class OwnerTable {
     this.version = version;
     this.marked = marked;
     this.types = types;
-    this.holders = holders;
+    this.owners = holders;
     this.epochs = epochs;
     for (int slot = 0; slot < holders.length; slot++) {
       slots.computeIfAbsent(holders[slot], any -> new BitSet(holders.length)).set(slot);
@@ -71,7 +71,7 @@ public final class OwnerTable {
   }
 
   /** Whether the table is in effect, so that workflows have owners. */
-  public boolean inForce() {
+  public boolean isInEffect() {
     return version > 0;
   }
 
@@ -87,7 +87,7 @@ public final class OwnerTable {
 
   /** Returns the table with exactly these slots {@link #marked}. Its version is the same, because no owner changes. */
   public OwnerTable withMarked(BitSet slots) {
-    return inForce() ? new OwnerTable(version, holders, epochs, types, slots.get(0, holders.length)) : this;
+    return isInEffect() ? new OwnerTable(version, owners, epochs, types, slots.get(0, owners.length)) : this;
   }
 
   /** Returns the types that have dedicated slots. */
@@ -97,10 +97,10 @@ public final class OwnerTable {
 
   /** Returns a type's dedicated slots; empty if it has none. */
   public BitSet slots(TypeVersion type) {
-    BitSet slots = new BitSet(holders.length);
-    int place = types.indexOf(type);
-    if (place >= 0) {
-      slots.set(SLOTS + place * SLOTS_OF_TYPE, SLOTS + (place + 1) * SLOTS_OF_TYPE);
+    BitSet slots = new BitSet(owners.length);
+    int typeIndex = types.indexOf(type);
+    if (typeIndex >= 0) {
+      slots.set(SLOTS + typeIndex * SLOTS_PER_TYPE, SLOTS + (typeIndex + 1) * SLOTS_PER_TYPE);
     }
     return slots;
   }
@@ -108,19 +108,19 @@ public final class OwnerTable {
   /** Returns how many of a type's dedicated slots a process owns. */
   public int share(TypeVersion type, Holder holder) {
     BitSet own = slots(type);
-    return (int) own.stream().filter(slot -> holders[slot].equals(holder)).count();
+    return (int) own.stream().filter(slot -> owners[slot].equals(holder)).count();
   }
 
   /** Returns the type to which a slot is dedicated; null if it is a slot for workflow IDs. */
   public @Nullable TypeVersion type(int slot) {
-    return slot < SLOTS || slot >= holders.length ? null : types.get((slot - SLOTS) / SLOTS_OF_TYPE);
+    return slot < SLOTS || slot >= owners.length ? null : types.get((slot - SLOTS) / SLOTS_PER_TYPE);
   }
 
   /** Returns the slot that determines the owner of a run that starts now. */
   public int slot(String workflowId, String type, int version) {
     int slot = KeyLayout.slot(workflowId);
-    int place = types.isEmpty() ? -1 : types.indexOf(new TypeVersion(type, version));
-    return place < 0 ? slot : SLOTS + place * SLOTS_OF_TYPE + slot % SLOTS_OF_TYPE;
+    int typeIndex = types.isEmpty() ? -1 : types.indexOf(new TypeVersion(type, version));
+    return typeIndex < 0 ? slot : SLOTS + typeIndex * SLOTS_PER_TYPE + slot % SLOTS_PER_TYPE;
   }
 
   /**
@@ -128,24 +128,24 @@ public final class OwnerTable {
    * that exists only in a later table has no owner: a reader of the state may find a run in it before this node has
    * been notified of that table.
    */
-  public @Nullable Holder holder(int slot) {
-    return !inForce() ? null : slot < holders.length ? holders[slot] : Holder.NOBODY;
+  public @Nullable Holder owner(int slot) {
+    return !isInEffect() ? null : slot < owners.length ? owners[slot] : Holder.NOBODY;
   }
 
-  /** Returns the table version that assigned the slot to its current {@link #holder}. */
+  /** Returns the table version that assigned the slot to its current {@link #owner}. */
   public long epoch(int slot) {
     return epochs[slot];
   }
 
   /** Returns all processes that own slots. */
-  public Set<Holder> holders() {
+  public Set<Holder> owners() {
     return Collections.unmodifiableSet(slots.keySet());
   }
 
   /** Returns the slots of a process, including dedicated slots. */
   public BitSet slots(Holder holder) {
     BitSet own = slots.get(holder);
-    return own == null ? new BitSet(holders.length) : (BitSet) own.clone();
+    return own == null ? new BitSet(owners.length) : (BitSet) own.clone();
   }
 
   /** Returns the number of workflow ID slots of each process that owns any. */
@@ -164,20 +164,20 @@ public final class OwnerTable {
   /**
    * Returns the table with these assignments applied.
    *
-   * @param parts the assignments; those for the first table must cover every slot
-   * @param from the version on which the change is based; slots that have changed since then keep their owners
+   * @param assignments the assignments; those for the first table must cover every slot
+   * @param baseVersion the version on which the change is based; slots that have changed since then keep their owners
    * @param term the term of the entry that contains the change
    * @return this table if nothing changes
    */
-  public OwnerTable assigned(List<Command.AssignSlots.Part> parts, long from, long term) {
+  public OwnerTable withAssignments(List<Command.AssignSlots.Assignment> assignments, long baseVersion, long term) {
     long next = Math.max(version + 1, term);
-    Holder[] changedHolders = inForce() ? holders.clone() : new Holder[SLOTS];
-    long[] changedEpochs = inForce() ? epochs.clone() : new long[SLOTS];
+    Holder[] changedHolders = isInEffect() ? owners.clone() : new Holder[SLOTS];
+    long[] changedEpochs = isInEffect() ? epochs.clone() : new long[SLOTS];
     boolean changed = false;
-    for (Command.AssignSlots.Part part : parts) {
+    for (Command.AssignSlots.Assignment part : assignments) {
       for (int slot = 0; slot < changedHolders.length; slot++) {
         if ((part.slots().isEmpty() || part.slots().get(slot))
-            && changedEpochs[slot] <= from
+            && changedEpochs[slot] <= baseVersion
             && !part.to().equals(changedHolders[slot])) {
           changedHolders[slot] = part.to();
           changedEpochs[slot] = next;
@@ -185,7 +185,7 @@ public final class OwnerTable {
         }
       }
     }
-    boolean whole = inForce() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
+    boolean whole = isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
     return changed && whole ? new OwnerTable(next, changedHolders, changedEpochs, types, marked) : this;
   }
 
@@ -202,14 +202,14 @@ public final class OwnerTable {
         all.add(type);
       }
     }
-    if (!inForce() || all.size() == types.size()) {
+    if (!isInEffect() || all.size() == types.size()) {
       return this;
     }
     long next = Math.max(version + 1, term);
-    int length = SLOTS + all.size() * SLOTS_OF_TYPE;
-    Holder[] changedHolders = Arrays.copyOf(holders, length);
+    int length = SLOTS + all.size() * SLOTS_PER_TYPE;
+    Holder[] changedHolders = Arrays.copyOf(owners, length);
     long[] changedEpochs = Arrays.copyOf(epochs, length);
-    Arrays.fill(changedHolders, holders.length, length, Holder.NOBODY);
+    Arrays.fill(changedHolders, owners.length, length, Holder.NOBODY);
     Arrays.fill(changedEpochs, epochs.length, length, next);
     return new OwnerTable(next, changedHolders, changedEpochs, List.copyOf(all), marked);
   }
@@ -218,28 +218,28 @@ public final class OwnerTable {
    * Returns the table for a cluster that is restored from a backup. The version skips {@code gap}, so that its fencing
    * tokens exceed any that the old cluster may have issued after the backup.
    */
-  public OwnerTable founding(long gap) {
-    return inForce() ? new OwnerTable(version + gap, holders, epochs, types, new BitSet()) : this;
+  public OwnerTable forRestoredCluster(long gap) {
+    return isInEffect() ? new OwnerTable(version + gap, owners, epochs, types, new BitSet()) : this;
   }
 
   // ------------------------------------------------------------------------------------------ serialization
 
   public WorkflowProto.Owners encode() {
-    List<Holder> distinct = new ArrayList<>(holders());
+    List<Holder> distinct = new ArrayList<>(owners());
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
     distinct.forEach(holder -> out.addHolders(holder.encode()));
-    types.forEach(type -> out.addTypes(Stored.type(type)));
+    types.forEach(type -> out.addTypes(RecordCodec.type(type)));
     out.setMarked(ByteString.copyFrom(marked.toByteArray()));
     int from = 0;
-    while (from < holders.length) {
+    while (from < owners.length) {
       int to = from + 1;
-      while (to < holders.length && holders[to].equals(holders[from]) && epochs[to] == epochs[from]) {
+      while (to < owners.length && owners[to].equals(owners[from]) && epochs[to] == epochs[from]) {
         to++;
       }
       out.addSpans(
           WorkflowProto.Owners.Span.newBuilder()
               .setSlots(to - from)
-              .setHolder(distinct.indexOf(holders[from]))
+              .setHolder(distinct.indexOf(owners[from]))
               .setEpoch(epochs[from]));
       from = to;
     }
@@ -247,8 +247,8 @@ public final class OwnerTable {
   }
 
   public static OwnerTable decode(WorkflowProto.Owners in) {
-    List<TypeVersion> types = in.getTypesList().stream().map(Stored::type).toList();
-    int slots = SLOTS + types.size() * SLOTS_OF_TYPE;
+    List<TypeVersion> types = in.getTypesList().stream().map(RecordCodec::type).toList();
+    int slots = SLOTS + types.size() * SLOTS_PER_TYPE;
     Holder[] holders = new Holder[slots];
     long[] epochs = new long[slots];
     List<Holder> distinct = in.getHoldersList().stream().map(Holder::decode).toList();
@@ -271,7 +271,7 @@ public final class OwnerTable {
         && version == that.version
         && types.equals(that.types)
         && marked.equals(that.marked)
-        && Arrays.equals(holders, that.holders)
+        && Arrays.equals(owners, that.owners)
         && Arrays.equals(epochs, that.epochs);
   }
 

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param main the head of the main branch; other branches have separate records
  * @param revision the number of changes applied to the run
  * @param wakeMs when to wake the run if it is sleeping, otherwise {@link #AWAKE}
- * @param asks its signal counts and cancellation state
+ * @param requests its signal counts and cancellation state
  * @param activities what the branches of a sleeping run are waiting for, truncated if there are many; empty in format
  *     1
  * @param release the release of the service whose code ended the run; empty while it is open, if no code ended it, and
  *     before format 3
- * @param turns the numbers of the queue positions that its side effects have {@linkplain KeptTurns kept} since it went
+ * @param parkedWaiters the numbers of the queue positions that its side effects have {@linkplain KeptTurns kept} since it went
  *     to sleep
  */
 public record RunHead(
@@ -29,10 +29,10 @@ public record RunHead(
     BranchHead main,
     long revision,
     long wakeMs,
-    Asks asks,
+    Requests requests,
     List<RunActivity> activities,
     String release,
-    List<Long> turns) {
+    List<Long> parkedWaiters) {
   /** The {@code wakeMs} of a run that is not sleeping. */
   public static final long AWAKE = -1;
 
@@ -40,7 +40,7 @@ public record RunHead(
   public static final long NEVER = Long.MAX_VALUE;
 
   /** The head of a newly started run. */
-  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Asks.NONE, List.of(), "", List.of());
+  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Requests.NONE, List.of(), "", List.of());
 
   /**
    * The state of the external requests to a run: signals, cancellation and timeout.
@@ -48,41 +48,41 @@ public record RunHead(
    * @param signals the number of signals sent, which is also the sequence number of the last one
    * @param pending the number of signals that the run has not received yet
    * @param cancelReason the reason for cancellation; null if none was requested
-   * @param cancelHeard whether the main branch has observed the cancellation
+   * @param cancelObserved whether the main branch has observed the cancellation
    * @param timedOut whether the run has passed its deadline and was given extra time to compensate
    */
-  public record Asks(
-      long signals, long pending, @Nullable String cancelReason, boolean cancelHeard, boolean timedOut) {
-    public static final Asks NONE = new Asks(0, 0, null, false, false);
+  public record Requests(
+      long signals, long pending, @Nullable String cancelReason, boolean cancelObserved, boolean timedOut) {
+    public static final Requests NONE = new Requests(0, 0, null, false, false);
 
-    public Asks added() {
-      return new Asks(signals + 1, pending + 1, cancelReason, cancelHeard, timedOut);
+    public Requests withSignalAdded() {
+      return new Requests(signals + 1, pending + 1, cancelReason, cancelObserved, timedOut);
     }
 
-    public Asks received() {
-      return new Asks(signals, pending - 1, cancelReason, cancelHeard, timedOut);
+    public Requests withSignalReceived() {
+      return new Requests(signals, pending - 1, cancelReason, cancelObserved, timedOut);
     }
 
-    public Asks cancel(String reason) {
-      return new Asks(signals, pending, cancelReason == null ? reason : cancelReason, cancelHeard, timedOut);
+    public Requests withCancelRequested(String reason) {
+      return new Requests(signals, pending, cancelReason == null ? reason : cancelReason, cancelObserved, timedOut);
     }
 
-    public Asks heard() {
-      return new Asks(signals, pending, cancelReason, true, timedOut);
+    public Requests withCancelObserved() {
+      return new Requests(signals, pending, cancelReason, true, timedOut);
     }
 
-    public Asks late() {
-      return new Asks(signals, pending, cancelReason, cancelHeard, true);
+    public Requests withTimedOut() {
+      return new Requests(signals, pending, cancelReason, cancelObserved, true);
     }
 
     /** Returns the reason of a cancellation that the workflow code has not observed yet, or null. */
-    public @Nullable String unheardCancel() {
-      return cancelHeard ? null : cancelReason;
+    public @Nullable String unobservedCancelReason() {
+      return cancelObserved ? null : cancelReason;
     }
   }
 
   /** Whether the run is sleeping, so that no node has threads for it. */
-  public boolean asleep() {
+  public boolean isAsleep() {
     return wakeMs != AWAKE;
   }
 

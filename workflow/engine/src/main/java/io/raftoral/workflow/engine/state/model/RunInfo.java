@@ -50,17 +50,17 @@ public record RunInfo(
    * How a run was started, and what it inherited from earlier runs.
    *
    * @param deadlineMs when the run times out, on the group's clock; {@link #NO_DEADLINE} if it never does
-   * @param parent the number of the parent run; {@link #NOBODY} if it has none
+   * @param parent the number of the parent run; {@link #NO_RUN} if it has none
    * @param parentSlot the parent's slot
    * @param onParentClose what happens to the run when its parent ends
-   * @param previous the run that this one continues; {@link #NOBODY} if there is none
+   * @param previous the run that this one continues; {@link #NO_RUN} if there is none
    * @param schedule the ID of the schedule that started the run; empty if none did
-   * @param restartOf the run from whose journal this one was restarted; {@link #NOBODY} if there is none
+   * @param restartOf the run from whose journal this one was restarted; {@link #NO_RUN} if there is none
    * @param startInput the input of the first run in the chain if this run continues another, otherwise null
    * @param headers propagated to everything that the run starts
    * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is none
    * @param family the earlier run under whose number this run's children are stored, because it inherited that run's
-   *     children; {@link #NOBODY} if it inherited none
+   *     children; {@link #NO_RUN} if it inherited none
    * @param queued the run's queue entry; null if it was not started in a queue
    * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs that this one
    *     continues
@@ -85,10 +85,10 @@ public record RunInfo(
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
     /** A run number that refers to no run. */
-    public static final long NOBODY = 0;
+    public static final long NO_RUN = 0;
 
     /** The origin of a run that a client started without a timeout. */
-    public static final Origin CLIENT = new Origin(NO_DEADLINE, NOBODY, 0, ParentClosePolicy.ABANDON, NOBODY, "", NOBODY, null, Map.of(), 0, NOBODY, null, Map.of(), NO_DEADLINE);
+    public static final Origin CLIENT = new Origin(NO_DEADLINE, NO_RUN, 0, ParentClosePolicy.ABANDON, NO_RUN, "", NO_RUN, null, Map.of(), 0, NO_RUN, null, Map.of(), NO_DEADLINE);
 
     /** Returns a copy with another deadline. */
     public Origin withDeadlineMs(long changed) {
@@ -100,9 +100,9 @@ public record RunInfo(
     }
 
     /** Returns the origin of the run that continues {@code run}, which has this origin. */
-    public Origin continuing(RunInfo run) {
+    public Origin forContinuationOf(RunInfo run) {
       return new Origin(
-          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NOBODY, queued, counts, timeoutMs);
+          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NO_RUN, queued, counts, timeoutMs);
     }
 
     /** Returns a copy for a run that this schedule started. */
@@ -212,18 +212,18 @@ public record RunInfo(
 
   /** Returns the run number under which this run's children are stored. */
   public long family() {
-    return origin.family == Origin.NOBODY ? run : origin.family;
+    return origin.family == Origin.NO_RUN ? run : origin.family;
   }
 
   /** Whether {@code child} was started by the run from which this one was restarted. */
-  public boolean repeats(RunInfo child) {
+  public boolean isRestartOfParentOf(RunInfo child) {
     long before = origin.restartOf;
     long parent = child.origin.parent;
-    if (before == Origin.NOBODY || parent == Origin.NOBODY) {
+    if (before == Origin.NO_RUN || parent == Origin.NO_RUN) {
       return false;
     }
     // A family has the children of several runs. Run numbers increase, so they show which run started a child.
-    return origin.family == Origin.NOBODY
+    return origin.family == Origin.NO_RUN
         ? parent == before
         : parent == origin.family && origin.previous == before && child.run > before && child.run < run;
   }
@@ -236,14 +236,14 @@ public record RunInfo(
 
   /** Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run. */
   public Optional<Instant> dueTime() {
-    String before = idOf(origin.schedule(), "");
+    String before = scheduledWorkflowId(origin.schedule(), "");
     return origin.schedule().isEmpty() || !workflowId.startsWith(before)
         ? Optional.empty()
         : Optional.of(Instant.parse(workflowId.substring(before.length())));
   }
 
   /** Returns the workflow ID of the run that a schedule starts for a due time. */
-  public static String idOf(String schedule, Object time) {
+  public static String scheduledWorkflowId(String schedule, Object time) {
     return schedule + "@" + time;
   }
 

@@ -5,8 +5,8 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
-import io.raftoral.workflow.engine.state.model.Lending;
-import io.raftoral.workflow.engine.state.store.YoungRecords;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.engine.state.store.UnflushedRecords;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -35,23 +35,23 @@ public final class LiveQueue {
   long waiting;
   long waitingEffects;
   long running;
-  long begun;
-  private RecentStarts recent = new RecentStarts();
-  private long tickets;
-  private long turns;
-  private long keyNumbers;
-  long namedKeys;
+  long started;
+  private RecentStarts recentStarts = new RecentStarts();
+  private long lastTicket;
+  private long lastPosition;
+  private long lastKeyNumber;
+  long namedKeyCount;
   private long firstTicket = 1;
   long purgedBefore;
-  String purgedBy = "";
+  String purgeRequestId = "";
   private long changes;
-  private long steady;
-  private final int[] ready = new int[QueueEntry.LAST + 1];
-  private long allReady;
+  private long theoreticalArrivalTime;
+  private final int[] positionCount = new int[QueueEntry.LAST + 1];
+  private long totalPositions;
   long dueMs = NEVER;
 
   /** Whether the current command has changed the queue and a dispatch attempt is pending. */
-  boolean isTouched;
+  boolean isDispatchPending;
 
   /** Whether the current batch has changed the queue. */
   boolean isChanged;
@@ -63,18 +63,18 @@ public final class LiveQueue {
    * The unflushed tickets of side effects. Tickets of runs go directly to their pages, where other code checks whether
    * a run is queued.
    */
-  final YoungRecords<byte[]> youngTickets;
+  final UnflushedRecords<byte[]> unflushedTickets;
 
-  final YoungRecords<Turn> youngTurns;
+  final UnflushedRecords<KeyQueueId> unflushedPositions;
 
   /** Identifies the per-key queue that holds a queue position. */
-  record Turn(String key, int priority) {}
+  record KeyQueueId(String key, int priority) {}
 
   /** The permit lending mode as of the last command. */
-  Lending lent = Lending.NOT;
+  PermitReuse publishedLending = PermitReuse.NONE;
 
   /** The maximum number of queue positions that are cached per priority. */
-  public static final int MAX_KNOWN = 256;
+  public static final int MAX_CACHED_POSITIONS = 256;
 
   /**
    * The number of permits that side effects hold, by key. Not stored: it is rebuilt from the permit records, of which
@@ -88,19 +88,19 @@ public final class LiveQueue {
    * The cached first queue positions of each priority, in order, with their keys. One scan fills the cache for many
    * dispatches. Not stored.
    */
-  private final List<LinkedHashMap<Long, String>> firstTurns =
+  private final List<LinkedHashMap<Long, String>> cachedPositions =
       Stream.generate(() -> new LinkedHashMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
 
   /** The queue's {@linkplain LiveKeys numbered keys}, by name. */
-  final Map<String, LiveKey> numberedKeys = new HashMap<>();
+  final Map<String, ConcurrencyKeyState> numberedKeys = new HashMap<>();
 
   /** The keys that the current batch has changed. The next field indexes the unnumbered ones by name. */
-  final List<LiveKey> changedKeys = new ArrayList<>();
+  final List<ConcurrencyKeyState> changedKeys = new ArrayList<>();
 
-  final Map<String, LiveKey> changedNamedKeys = new HashMap<>();
+  final Map<String, ConcurrencyKeyState> changedNamedKeys = new HashMap<>();
 
   /** For each priority, where the next scan starts: all earlier queue positions are removed or cached. */
-  private final long[] turnsFrom = new long[QueueEntry.LAST + 1];
+  private final long[] scanPositionsFrom = new long[QueueEntry.LAST + 1];
 
   /** Creates an empty queue. */
   LiveQueue(String name, QueueKeys keys, QueueLimits limits, long createdMs) {
@@ -108,8 +108,8 @@ public final class LiveQueue {
     this.keys = keys;
     this.limits = limits;
     this.createdMs = createdMs;
-    youngTickets = new YoungRecords<>((ticket, _) -> keys.ticket(ticket), ref -> ref);
-    youngTurns = new YoungRecords<>((number, turn) -> keys.turn(turn.priority, number), turn -> turn.key.getBytes(StandardCharsets.UTF_8));
+    unflushedTickets = new UnflushedRecords<>((ticket, _) -> keys.ticket(ticket), ref -> ref);
+    unflushedPositions = new UnflushedRecords<>((number, position) -> keys.position(position.priority, number), position -> position.key.getBytes(StandardCharsets.UTF_8));
   }
 
   static LiveQueue decode(WorkflowProto.Queue in, QueueKeys keys) {
@@ -120,23 +120,23 @@ public final class LiveQueue {
     queue.waiting = in.getWaiting();
     queue.waitingEffects = in.getWaitingEffects();
     queue.running = in.getRunning();
-    queue.begun = in.getBegun();
-    queue.recent = RecentStarts.decode(in);
-    queue.tickets = in.getTickets();
-    queue.turns = in.getTurns();
-    queue.keyNumbers = in.getKeyNumbers();
-    queue.namedKeys = in.getNamedKeys();
+    queue.started = in.getBegun();
+    queue.recentStarts = RecentStarts.decode(in);
+    queue.lastTicket = in.getTickets();
+    queue.lastPosition = in.getTurns();
+    queue.lastKeyNumber = in.getKeyNumbers();
+    queue.namedKeyCount = in.getNamedKeys();
     queue.firstTicket = in.getFirstTicket();
     queue.purgedBefore = in.getPurgedBefore();
-    queue.purgedBy = in.getPurgedBy();
+    queue.purgeRequestId = in.getPurgedBy();
     queue.changes = in.getChanges();
-    queue.steady = in.getSteady();
+    queue.theoreticalArrivalTime = in.getSteady();
     for (int priority = 0; priority < in.getReadyCount(); priority++) {
-      queue.ready[priority] = in.getReady(priority);
-      queue.allReady += in.getReady(priority);
+      queue.positionCount[priority] = in.getReady(priority);
+      queue.totalPositions += in.getReady(priority);
     }
     queue.dueMs = in.hasDueMs() ? in.getDueMs() : NEVER;
-    queue.lent = queue.lending();
+    queue.publishedLending = queue.lending();
     return queue;
   }
 
@@ -151,20 +151,20 @@ public final class LiveQueue {
             .setWaiting(waiting)
             .setWaitingEffects(waitingEffects)
             .setRunning(running)
-            .setBegun(begun)
-            .setTickets(tickets)
-            .setTurns(turns)
-            .setKeyNumbers(keyNumbers)
-            .setNamedKeys(namedKeys)
+            .setBegun(started)
+            .setTickets(lastTicket)
+            .setTurns(lastPosition)
+            .setKeyNumbers(lastKeyNumber)
+            .setNamedKeys(namedKeyCount)
             .setFirstTicket(firstTicket)
             .setPurgedBefore(purgedBefore)
-            .setPurgedBy(purgedBy)
+            .setPurgedBy(purgeRequestId)
             .setChanges(changes)
-            .setSteady(steady);
-    for (int count : ready) {
+            .setSteady(theoreticalArrivalTime);
+    for (int count : positionCount) {
       out.addReady(count);
     }
-    recent.encode(out);
+    recentStarts.encode(out);
     if (declared != null) {
       out.setDeclared(QueueCodec.encode(declared));
     }
@@ -181,12 +181,12 @@ public final class LiveQueue {
   /**
    * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision always matches.
    */
-  static boolean isAs(String seen, @Nullable LiveQueue queue) {
+  static boolean matchesRevision(String seen, @Nullable LiveQueue queue) {
     return seen.isEmpty() || seen.equals(queue == null ? Queues.NO_QUEUE : revision(queue.createdMs, queue.changes));
   }
 
   /** Advances the revision after a configuration change. */
-  void changed() {
+  void incrementRevision() {
     changes++;
   }
 
@@ -206,12 +206,12 @@ public final class LiveQueue {
   }
 
   /** Changes the limits. The used part of the burst stays used, and refills at the new rate. */
-  void limits(QueueLimits changed, long nowMs) {
+  void updateLimits(QueueLimits changed, long nowMs) {
     long before = limits.period().toMillis();
     long after = changed.period().toMillis();
-    long ahead = limits.rate() == 0 ? 0 : Math.max(0, steady - nowMs * limits.rate());
+    long ahead = limits.rate() == 0 ? 0 : Math.max(0, theoreticalArrivalTime - nowMs * limits.rate());
     long used = ahead / before * after + Math.ceilDiv(ahead % before * after, before);
-    steady = changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
+    theoreticalArrivalTime = changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
     limits = changed;
   }
 
@@ -220,21 +220,21 @@ public final class LiveQueue {
   }
 
   /** Computes the permit lending mode from the queue's current state. */
-  Lending lending() {
+  PermitReuse lending() {
     boolean overLimit = limits.running() > 0 && running > limits.running();
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
-      return Lending.NOT;
+      return PermitReuse.NONE;
     }
-    return waiting == 0 ? Lending.FREELY : allReady == 1 ? Lending.TO_A_PARTY : Lending.BRIEFLY;
+    return waiting == 0 ? PermitReuse.UNLIMITED : totalPositions == 1 ? PermitReuse.ONE_BATCH : PermitReuse.BRIEF;
   }
 
   /** Whether the queue can grant a permit now, ignoring per-key limits. */
-  boolean hasRoom(long nowMs) {
-    return !paused && !isFull() && purgedBefore == 0 && nextMs() <= nowMs;
+  boolean hasCapacity(long nowMs) {
+    return !paused && !isFull() && purgedBefore == 0 && nextAllowedStartMs() <= nowMs;
   }
 
   /** Whether a per-key concurrency limit applies to this key. */
-  boolean isLimited(String key) {
+  boolean hasPerKeyLimit(String key) {
     return !key.isEmpty() && limits.runningPerKey() > 0;
   }
 
@@ -242,25 +242,25 @@ public final class LiveQueue {
    * Whether a key is below its concurrency limit, counting its side effects and the {@code runsOfKey} runs that hold
    * permits.
    */
-  boolean admits(String key, int runsOfKey) {
-    return !isLimited(key) || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
+  boolean isBelowKeyLimit(String key, int runsOfKey) {
+    return !hasPerKeyLimit(key) || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
   }
 
   /** Adjusts the number of permits that the side effects of a key hold. */
-  void countEffects(String key, int more) {
-    effects += more;
+  void addEffectPermits(String key, int delta) {
+    effects += delta;
     if (!key.isEmpty()) {
-      effectsByKey.merge(key, more, (before, added) -> before + added == 0 ? null : before + added);
+      effectsByKey.merge(key, delta, (before, added) -> before + added == 0 ? null : before + added);
     }
   }
 
   /** Whether any side effect holds a permit. */
-  boolean hasEffects() {
+  boolean hasEffectPermits() {
     return effects > 0;
   }
 
   /** Whether any run holds a permit. */
-  boolean hasRuns() {
+  boolean hasRunPermits() {
     return running > effects;
   }
 
@@ -270,22 +270,22 @@ public final class LiveQueue {
    * <p>This is the generic cell rate algorithm (GCRA) of the ATM Forum's Traffic Management 4.0. Its only state is the
    * theoretical arrival time: when the next start would happen at a steady rate. A burst may run ahead of that time.
    */
-  long nextMs() {
-    return limits.rate() == 0 ? 0 : Math.ceilDiv(steady - (limits.burst() - 1) * limits.period().toMillis(), (long) limits.rate());
+  long nextAllowedStartMs() {
+    return limits.rate() == 0 ? 0 : Math.ceilDiv(theoreticalArrivalTime - (limits.burst() - 1) * limits.period().toMillis(), (long) limits.rate());
   }
 
   /** Adds starts to the queue's statistics. */
-  void count(long more, long nowMs) {
-    begun += more;
-    recent.add(more, nowMs);
+  void recordStarts(long delta, long nowMs) {
+    started += delta;
+    recentStarts.add(delta, nowMs);
   }
 
   /** Counts a granted permit against the concurrency limit and the rate limit. */
-  void begins(long nowMs) {
-    count(1, nowMs);
+  void recordGrant(long nowMs) {
+    recordStarts(1, nowMs);
     running++;
     if (limits.rate() > 0) {
-      steady = Math.max(steady, nowMs * limits.rate()) + limits.period().toMillis();
+      theoreticalArrivalTime = Math.max(theoreticalArrivalTime, nowMs * limits.rate()) + limits.period().toMillis();
     }
   }
 
@@ -293,17 +293,17 @@ public final class LiveQueue {
 
   /** Allocates the ticket for a new waiter. */
   long nextTicket() {
-    return ++tickets;
+    return ++lastTicket;
   }
 
   /** Allocates the number for a new key. */
   long nextKeyNumber() {
-    return ++keyNumbers;
+    return ++lastKeyNumber;
   }
 
   /** Returns the ticket after the last one allocated. */
   long endOfTickets() {
-    return tickets + 1;
+    return lastTicket + 1;
   }
 
   long firstTicket() {
@@ -311,58 +311,58 @@ public final class LiveQueue {
   }
 
   /** Sets the lower bound for the tickets of all waiters. */
-  void firstTicket(long ticket) {
+  void setFirstTicket(long ticket) {
     firstTicket = ticket;
   }
 
   /** Allocates and returns a queue position at the back of a priority's round-robin order. */
-  long addTurn(int priority, String key) {
-    long turn = ++turns;
-    if (firstTurns.get(priority).size() == ready[priority]) {
-      var _ = learn(priority, turn, key);
+  long addPosition(int priority, String key) {
+    long position = ++lastPosition;
+    if (cachedPositions.get(priority).size() == positionCount[priority]) {
+      var _ = cachePosition(priority, position, key);
     }
-    ready[priority]++;
-    allReady++;
-    return turn;
+    positionCount[priority]++;
+    totalPositions++;
+    return position;
   }
 
   /** Removes a queue position that was served or withdrawn. */
-  void removeTurn(int priority, long turn) {
-    firstTurns.get(priority).remove(turn);
-    ready[priority]--;
-    allReady--;
+  void removePosition(int priority, long position) {
+    cachedPositions.get(priority).remove(position);
+    positionCount[priority]--;
+    totalPositions--;
   }
 
   /** Returns the first queue position of a priority with its key, or null if none is cached. */
-  Map.@Nullable Entry<Long, String> firstTurn(int priority) {
-    return firstTurns.get(priority).firstEntry();
+  Map.@Nullable Entry<Long, String> firstPosition(int priority) {
+    return cachedPositions.get(priority).firstEntry();
   }
 
   /** Caches the queue position that follows the cached ones, if it fits. Returns whether the cache can take more. */
-  boolean learn(int priority, long turn, String key) {
-    Map<Long, String> known = firstTurns.get(priority);
-    if (known.size() < MAX_KNOWN) {
-      known.put(turn, key);
-      turnsFrom[priority] = turn + 1;
+  boolean cachePosition(int priority, long position, String key) {
+    Map<Long, String> known = cachedPositions.get(priority);
+    if (known.size() < MAX_CACHED_POSITIONS) {
+      known.put(position, key);
+      scanPositionsFrom[priority] = position + 1;
     }
-    return known.size() < MAX_KNOWN;
+    return known.size() < MAX_CACHED_POSITIONS;
   }
 
   /** Whether any per-key queue has a position, so that it is waiting only for a permit. */
-  boolean hasTurns() {
-    return allReady > 0;
+  boolean hasEligibleWaiters() {
+    return totalPositions > 0;
   }
 
   /** Returns false only if no per-key queue is held back by its key's concurrency limit. */
-  boolean hasLinesWithoutTurns() {
-    return waiting > allReady;
+  boolean mayHaveKeyLimitedWaiters() {
+    return waiting > totalPositions;
   }
 
-  int ready(int priority) {
-    return ready[priority];
+  int positionCount(int priority) {
+    return positionCount[priority];
   }
 
-  long turnsFrom(int priority) {
-    return turnsFrom[priority];
+  long scanPositionsFrom(int priority) {
+    return scanPositionsFrom[priority];
   }
 }

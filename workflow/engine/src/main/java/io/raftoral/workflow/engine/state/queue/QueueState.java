@@ -6,10 +6,10 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.apply.Signals;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Lending;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A run that is started through a queue is created immediately, asleep. It is woken when it is next in order and
  * the queue has capacity. Both conditions depend only on the log, so every node dispatches the same runs at the same
- * log position, and limits hold across leader changes and crashes. {@link QueueLines} decides the order, and
- * {@link PlaceState} manages the permits of side effects.
+ * log position, and limits hold across leader changes and crashes. {@link QueueScheduler} decides the order, and
+ * {@link PermitState} manages the permits of side effects.
  *
  * <p>This class never reads a wall clock; time advances only with commands. A queue that is waiting only for time to
  * pass emits {@link Applied.QueueDue}, and the leader proposes a command at that time.
@@ -47,44 +47,44 @@ public final class QueueState {
    * The most waiters that one command dispatches or purges, since it delays all other commands. The rest follow
    * immediately with the next command.
    */
-  public static final int MAX_AT_ONCE = 500;
+  public static final int MAX_WAITERS_PER_COMMAND = 500;
 
   private final StateWriter writer;
   private final Signals signals;
-  private final LiveKeys keys;
-  private final QueueLines lines;
-  private final PlaceState places;
+  private final ConcurrencyKeyTable keys;
+  private final QueueScheduler scheduler;
+  private final PermitState permits;
   private final TreeMap<String, LiveQueue> queues = new TreeMap<>();
 
   /** Queues that the current command has changed, and that may now be able to dispatch. */
-  private final Deque<LiveQueue> touched = new ArrayDeque<>();
+  private final Deque<LiveQueue> pendingDispatch = new ArrayDeque<>();
 
   /** Queues that the current batch has changed. */
   private final List<LiveQueue> changed = new ArrayList<>();
 
   /** How many more waiters the current command may dispatch or purge. */
-  private int left;
+  private int remainingBudget;
 
   public QueueState(StateWriter writer, Signals signals) {
     this.writer = writer;
     this.signals = signals;
-    keys = new LiveKeys(writer);
-    lines = new QueueLines(writer, keys);
-    places = new PlaceState(writer, this, lines);
+    keys = new ConcurrencyKeyTable(writer);
+    scheduler = new QueueScheduler(writer, keys);
+    permits = new PermitState(writer, this, scheduler);
   }
 
   /** Reloads the in-memory state from the store. */
   public void load() {
     queues.clear();
     keys.clear();
-    places.load();
-    writer.queues(queue -> queues.put(queue.getName(), LiveQueue.decode(queue, writer.keys.ofQueue(queue.getName()))));
-    queues.values().forEach(lines::load);
+    permits.load();
+    writer.queues(queue -> queues.put(queue.getName(), LiveQueue.decode(queue, writer.keys.queueKeys(queue.getName()))));
+    queues.values().forEach(scheduler::load);
   }
 
   /** Returns the state of side effect permits. */
-  public PlaceState places() {
-    return places;
+  public PermitState permits() {
+    return permits;
   }
 
   /** Returns a queue, or null if it does not exist. */
@@ -116,19 +116,19 @@ public final class QueueState {
       }
     }
     changed.clear();
-    places.write();
+    permits.write();
   }
 
   /** Marks a queue as changed, and schedules a dispatch attempt for the end of the command. */
-  void touch(LiveQueue queue) {
-    if (!queue.isTouched) {
-      queue.isTouched = true;
-      touched.addLast(queue);
+  void scheduleDispatch(LiveQueue queue) {
+    if (!queue.isDispatchPending) {
+      queue.isDispatchPending = true;
+      pendingDispatch.addLast(queue);
     }
-    changed(queue);
+    markDirty(queue);
   }
 
-  private void changed(LiveQueue queue) {
+  private void markDirty(LiveQueue queue) {
     if (!queue.isChanged) {
       queue.isChanged = true;
       changed.add(queue);
@@ -138,68 +138,68 @@ public final class QueueState {
   // ------------------------------------------------------------------------------------------ the queues
 
   public void put(Command.PutQueue c) {
-    Request.PutQueue wanted = c.wanted();
-    Applied.Reception reception = put(queues.get(wanted.name()), wanted);
-    LiveQueue queue = queues.get(wanted.name());
-    if (queue != null && wanted.declared() && (reception == Applied.Reception.ACCEPTED || reception == Applied.Reception.KNOWN)) {
-      queue.declare(wanted.limits());
-      changed(queue);
+    Request.PutQueue request = c.request();
+    Applied.RequestStatus reception = put(queues.get(request.name()), request);
+    LiveQueue queue = queues.get(request.name());
+    if (queue != null && request.declared() && (reception == Applied.RequestStatus.ACCEPTED || reception == Applied.RequestStatus.KNOWN)) {
+      queue.declare(request.limits());
+      markDirty(queue);
     }
-    writer.events.add(new Applied.Requested(wanted.name(), wanted.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(request.name(), request.requestId(), reception));
   }
 
-  private Applied.Reception put(@Nullable LiveQueue queue, Request.PutQueue wanted) {
-    if (queue != null && (queue.limits().equals(wanted.limits()) || wanted.declared() && queue.isDeclared(wanted.limits()))) {
-      return Applied.Reception.KNOWN;
+  private Applied.RequestStatus put(@Nullable LiveQueue queue, Request.PutQueue request) {
+    if (queue != null && (queue.limits().equals(request.limits()) || request.declared() && queue.isDeclared(request.limits()))) {
+      return Applied.RequestStatus.KNOWN;
     }
-    if (!LiveQueue.isAs(wanted.seen(), queue)) {
-      return Applied.Reception.QUEUE_CHANGED;
+    if (!LiveQueue.matchesRevision(request.seen(), queue)) {
+      return Applied.RequestStatus.QUEUE_CHANGED;
     }
     if (queue == null && queues.size() >= MAX_QUEUES) {
-      return Applied.Reception.TOO_MANY_QUEUES;
+      return Applied.RequestStatus.TOO_MANY_QUEUES;
     }
-    LiveQueue present = queue;
-    if (present == null) {
-      present = new LiveQueue(wanted.name(), writer.keys.ofQueue(wanted.name()), wanted.limits(), writer.clockMs());
-      queues.put(present.name, present);
-      writer.events.add(new Applied.QueueDue(present.name, LiveQueue.NEVER));
+    LiveQueue target = queue;
+    if (target == null) {
+      target = new LiveQueue(request.name(), writer.keys.queueKeys(request.name()), request.limits(), writer.clockMs());
+      queues.put(target.name, target);
+      writer.events.add(new Applied.QueueDue(target.name, LiveQueue.NEVER));
     } else {
-      boolean keys = present.limits().runningPerKey() != wanted.limits().runningPerKey();
-      if (!present.limits().keptFor().equals(wanted.limits().keptFor())) {
+      boolean keys = target.limits().runningPerKey() != request.limits().runningPerKey();
+      if (!target.limits().keptFor().equals(request.limits().keptFor())) {
         // Revoke cached permits: a process learns the new retention time only when it requests a permit.
-        lend(present, Lending.NOT);
+        setLending(target, PermitReuse.NONE);
       }
-      present.limits(wanted.limits(), writer.clockMs());
+      target.updateLimits(request.limits(), writer.clockMs());
       if (keys) {
-        lines.unblock(present);
+        scheduler.applyPerKeyLimit(target);
       }
     }
-    present.changed();
-    touch(present);
-    return Applied.Reception.ACCEPTED;
+    target.incrementRevision();
+    scheduleDispatch(target);
+    return Applied.RequestStatus.ACCEPTED;
   }
 
   public void change(Command.ChangeQueue c) {
-    LiveQueue queue = queues.get(c.wanted().name());
-    writer.events.add(new Applied.Requested(c.wanted().name(), c.wanted().requestId(), change(queue, c.wanted())));
+    LiveQueue queue = queues.get(c.request().name());
+    writer.events.add(new Applied.RequestHandled(c.request().name(), c.request().requestId(), change(queue, c.request())));
   }
 
-  private Applied.Reception change(@Nullable LiveQueue queue, Request.ChangeQueue wanted) {
-    boolean delete = wanted.kind() == Request.ChangeQueue.Kind.DELETE;
+  private Applied.RequestStatus change(@Nullable LiveQueue queue, Request.ChangeQueue request) {
+    boolean delete = request.kind() == Request.ChangeQueue.Kind.DELETE;
     if (queue == null) {
       // Deleting a queue twice succeeds twice.
-      return delete ? Applied.Reception.KNOWN : Applied.Reception.NO_QUEUE;
+      return delete ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_QUEUE;
     }
-    if (isDone(queue, wanted)) {
-      return Applied.Reception.KNOWN;
+    if (isAlreadyApplied(queue, request)) {
+      return Applied.RequestStatus.KNOWN;
     }
-    if (!LiveQueue.isAs(wanted.seen(), queue)) {
-      return Applied.Reception.QUEUE_CHANGED;
+    if (!LiveQueue.matchesRevision(request.seen(), queue)) {
+      return Applied.RequestStatus.QUEUE_CHANGED;
     }
     if (delete && queue.waiting > 0) {
-      return Applied.Reception.QUEUE_HOLDS_RUNS;
+      return Applied.RequestStatus.QUEUE_HOLDS_RUNS;
     }
-    switch (wanted.kind()) {
+    switch (request.kind()) {
       case PAUSE -> queue.paused = true;
       case RESUME -> {
         queue.paused = false;
@@ -208,48 +208,48 @@ public final class QueueState {
       case DRAIN -> queue.draining = true;
       case PURGE -> {
         queue.purgedBefore = queue.endOfTickets();
-        queue.purgedBy = wanted.requestId();
+        queue.purgeRequestId = request.requestId();
       }
       case DELETE -> {
         queues.remove(queue.name);
         writer.delete(writer.keys.queue(queue.name));
-        forget(queue);
+        deletePermits(queue);
         queue.isDeleted = true;
-        lend(queue, Lending.NOT);
+        setLending(queue, PermitReuse.NONE);
         writer.events.add(new Applied.QueueDue(queue.name, LiveQueue.NEVER));
-        return Applied.Reception.ACCEPTED;
+        return Applied.RequestStatus.ACCEPTED;
       }
     }
-    queue.changed();
-    touch(queue);
-    return Applied.Reception.ACCEPTED;
+    queue.incrementRevision();
+    scheduleDispatch(queue);
+    return Applied.RequestStatus.ACCEPTED;
   }
 
   /** Whether the change is already in effect. A client retries a request if it gets no response. */
-  private static boolean isDone(LiveQueue queue, Request.ChangeQueue wanted) {
-    return switch (wanted.kind()) {
+  private static boolean isAlreadyApplied(LiveQueue queue, Request.ChangeQueue request) {
+    return switch (request.kind()) {
       case PAUSE -> queue.paused;
       case RESUME -> !queue.paused && !queue.draining;
       case DRAIN -> queue.draining;
-      case PURGE -> queue.purgedBy.equals(wanted.requestId());
+      case PURGE -> queue.purgeRequestId.equals(request.requestId());
       case DELETE -> false;
     };
   }
 
   /** Deletes a queue's permit records. Their holders continue without permits. */
-  private void forget(LiveQueue queue) {
-    lines.holders(queue).forEach(key -> keys.remove(queue, keys.get(queue, key)));
+  private void deletePermits(LiveQueue queue) {
+    scheduler.keysWithPermits(queue).forEach(key -> keys.remove(queue, keys.get(queue, key)));
     List<byte[]> held = new ArrayList<>();
-    writer.each(queue.keys.places(), (key, value) -> held.add(key));
+    writer.forEach(queue.keys.permits(), (key, value) -> held.add(key));
     held.forEach(writer::delete);
   }
 
   /** Schedules a dispatch attempt for each named queue whose due time has passed. */
-  public void due(Command.QueueDue d) {
+  public void applyDue(Command.QueueDue d) {
     for (String name : d.names()) {
       LiveQueue queue = queues.get(name);
       if (queue != null && queue.dueMs <= writer.clockMs()) {
-        touch(queue);
+        scheduleDispatch(queue);
       }
     }
   }
@@ -257,39 +257,39 @@ public final class QueueState {
   // ----------------------------------------------------------------------------------------- enqueueing
 
   /** Returns why the queue rejects an entry, or null if it accepts it. */
-  public Applied.@Nullable Reception refusal(QueueEntry entry) {
+  public Applied.@Nullable RequestStatus rejectionReason(QueueEntry entry) {
     LiveQueue queue = queues.get(entry.queue());
-    return queue == null ? Applied.Reception.QUEUE_GONE : refusalOf(queue, entry);
+    return queue == null ? Applied.RequestStatus.QUEUE_GONE : rejectionReasonIn(queue, entry);
   }
 
-  Applied.@Nullable Reception refusalOf(LiveQueue queue, QueueEntry entry) {
+  Applied.@Nullable RequestStatus rejectionReasonIn(LiveQueue queue, QueueEntry entry) {
     if (queue.draining) {
-      return Applied.Reception.QUEUE_DRAINS;
+      return Applied.RequestStatus.QUEUE_DRAINS;
     }
     if (queue.waiting >= queue.limits().waiting()) {
-      return Applied.Reception.QUEUE_FULL;
+      return Applied.RequestStatus.QUEUE_FULL;
     }
-    boolean taken = !entry.deduplicationKey().isEmpty() && writer.get(queue.keys.duplicate(entry.deduplicationKey())) != null;
-    return taken ? Applied.Reception.DUPLICATE : null;
+    boolean taken = !entry.deduplicationKey().isEmpty() && writer.get(queue.keys.deduplication(entry.deduplicationKey())) != null;
+    return taken ? Applied.RequestStatus.DUPLICATE : null;
   }
 
   /** Allocates a ticket and returns the queue data to be stored with the run. */
-  public RunInfo.Queued ticket(QueueEntry entry, long timeoutMs) {
-    return new RunInfo.Queued(entry, queue(entry).nextTicket(), timeoutMs);
+  public RunInfo.Queued allocateTicket(QueueEntry entry, long timeoutMs) {
+    return new RunInfo.Queued(entry, requireQueue(entry).nextTicket(), timeoutMs);
   }
 
   /**
    * Allocates a new ticket for a run that restarts from {@code source} after the permit was released. Returns null if
    * the source was not queued or its queue no longer exists.
    */
-  public RunInfo.@Nullable Queued ticketAgain(RunInfo source, long timeoutMs) {
+  public RunInfo.@Nullable Queued allocateTicketForRestart(RunInfo source, long timeoutMs) {
     RunInfo.Queued before = source.origin().queued();
     return before == null || !queues.containsKey(before.entry().queue())
         ? null
-        : ticket(before.entry().withDeduplicationKey(""), timeoutMs);
+        : allocateTicket(before.entry().withDeduplicationKey(""), timeoutMs);
   }
 
-  private LiveQueue queue(QueueEntry entry) {
+  private LiveQueue requireQueue(QueueEntry entry) {
     LiveQueue queue = queues.get(entry.queue());
     if (queue == null) {
       throw new IllegalStateException("there is no queue " + entry.queue());
@@ -298,85 +298,85 @@ public final class QueueState {
   }
 
   /** Enqueues a newly created run and puts it to sleep. */
-  public void enter(OpenRun run, RunInfo.Queued place) {
-    QueueEntry entry = place.entry();
-    LiveQueue queue = queue(entry);
+  public void enqueue(OpenRun run, RunInfo.Queued queued) {
+    QueueEntry entry = queued.entry();
+    LiveQueue queue = requireQueue(entry);
     byte[] ref = ByteBuffer.allocate(QueueKeys.RUN_REF_BYTES).putLong(run.info.run()).putShort((short) run.info.slot()).array();
-    lines.add(queue, entry, place.ticket(), ref);
+    scheduler.add(queue, entry, queued.ticket(), ref);
     if (!entry.deduplicationKey().isEmpty()) {
-      writer.put(queue.keys.duplicate(entry.deduplicationKey()), ref);
+      writer.put(queue.keys.deduplication(entry.deduplicationKey()), ref);
     }
-    touch(queue);
+    scheduleDispatch(queue);
     Instant now = Instant.ofEpochMilli(writer.clockMs());
     writer.events.add(new Applied.Started(run.info, true, writer.entryTerm, true));
-    writer.rest(run, RunHead.NEVER, List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
+    writer.putToSleep(run, RunHead.NEVER, List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
   }
 
   // ----------------------------------------------------------------------------------------- dispatching
 
-  /** Allows another {@value #MAX_AT_ONCE} waiters to be dispatched or purged. Called once per command. */
-  public void commandEnds() {
-    left = MAX_AT_ONCE;
+  /** Allows another {@value #MAX_WAITERS_PER_COMMAND} waiters to be dispatched or purged. Called once per command. */
+  public void resetCommandBudget() {
+    remainingBudget = MAX_WAITERS_PER_COMMAND;
   }
 
   /** Removes finished runs from their queues and releases their permits and abandoned queue positions. */
-  public void leaveEnded() {
-    List<StateWriter.EndOfQueued> ended = writer.takeEndedOfQueues();
+  public void releaseEndedRuns() {
+    List<StateWriter.EndedQueuedRun> ended = writer.takeEndedQueuedRuns();
     if (!ended.isEmpty()) {
-      ended.forEach(this::leave);
+      ended.forEach(this::releaseEndedRun);
     }
-    while (!writer.turnsGivenUp.isEmpty()) {
-      places.giveUp(writer.turnsGivenUp.removeFirst());
+    while (!writer.abandonedWaiters.isEmpty()) {
+      permits.releaseParked(writer.abandonedWaiters.removeFirst());
     }
   }
 
   /** Releases the permits of the runs that a command has finished, and grants free permits to waiters. */
-  public void settle() {
-    leaveEnded();
-    while (!touched.isEmpty()) {
-      LiveQueue queue = touched.removeFirst();
-      queue.isTouched = false;
-      long dueMs = move(queue);
+  public void dispatchPending() {
+    releaseEndedRuns();
+    while (!pendingDispatch.isEmpty()) {
+      LiveQueue queue = pendingDispatch.removeFirst();
+      queue.isDispatchPending = false;
+      long dueMs = dispatch(queue);
       if (dueMs != queue.dueMs || dueMs <= writer.clockMs()) {
         queue.dueMs = dueMs;
         writer.events.add(new Applied.QueueDue(queue.name, dueMs));
       }
-      lend(queue, queue.lending());
+      setLending(queue, queue.lending());
     }
   }
 
-  private void lend(LiveQueue queue, Lending lending) {
-    if (queue.lent != lending) {
-      queue.lent = lending;
-      writer.events.add(new Applied.LendingChanged(queue.name, lending));
+  private void setLending(LiveQueue queue, PermitReuse lending) {
+    if (queue.publishedLending != lending) {
+      queue.publishedLending = lending;
+      writer.events.add(new Applied.PermitReuseChanged(queue.name, lending));
     }
   }
 
   /** Purges and dispatches as many waiters as allowed. Returns when more can be dispatched without any other event. */
-  private long move(LiveQueue queue) {
+  private long dispatch(LiveQueue queue) {
     while (queue.purgedBefore > 0) {
-      if (left == 0) {
+      if (remainingBudget == 0) {
         return writer.clockMs();
       }
       purgeNext(queue);
     }
     while (queue.waiting > 0 && !queue.paused && !queue.isFull()) {
-      int priority = lines.nextPriority(queue);
+      int priority = scheduler.nextPriority(queue);
       if (priority == 0) {
         // Every key with waiters is at its concurrency limit.
         return LiveQueue.NEVER;
       }
-      long nextMs = queue.nextMs();
-      if (left == 0 || nextMs > writer.clockMs()) {
+      long nextMs = queue.nextAllowedStartMs();
+      if (remainingBudget == 0 || nextMs > writer.clockMs()) {
         return Math.max(nextMs, writer.clockMs());
       }
-      QueueLines.Next next = lines.begin(queue, priority);
+      QueueScheduler.Dispatched next = scheduler.dispatchNext(queue, priority);
       if (QueueKeys.isRun(next.ref())) {
-        begin(queue, next);
+        startQueuedRun(queue, next);
       } else {
-        places.given(queue, next);
+        permits.onDispatched(queue, next);
       }
-      left--;
+      remainingBudget--;
     }
     return LiveQueue.NEVER;
   }
@@ -387,7 +387,7 @@ public final class QueueState {
     writer.scan(
         queue.keys.tickets(queue.firstTicket()),
         (key, value) -> {
-          first[0] = QueueKeys.number(key);
+          first[0] = QueueKeys.trailingNumber(key);
           ref[0] = value;
           return false;
         });
@@ -395,38 +395,38 @@ public final class QueueState {
       queue.purgedBefore = 0;
       return;
     }
-    queue.firstTicket(first[0]);
+    queue.setFirstTicket(first[0]);
     if (QueueKeys.isRun(ref[0])) {
-      signals.stop(open(ref[0]), RunStatus.TERMINATED, "queue " + queue.name + " was purged");
-      leaveEnded();
+      signals.endAndCloseChildren(requireOpenRun(ref[0]), RunStatus.TERMINATED, "queue " + queue.name + " was purged");
+      releaseEndedRuns();
     } else {
-      places.purged(ref[0]);
+      permits.rejectPurged(ref[0]);
     }
-    left--;
+    remainingBudget--;
   }
 
-  private OpenRun open(byte[] ref) {
+  private OpenRun requireOpenRun(byte[] ref) {
     ByteBuffer in = ByteBuffer.wrap(ref);
     long run = in.getLong();
-    OpenRun open = writer.open(in.getShort(), run);
+    OpenRun open = writer.openRun(in.getShort(), run);
     if (open == null) {
       throw new IllegalStateException("run " + run + " is still queued but has already finished");
     }
     return open;
   }
 
-  private void begin(LiveQueue queue, QueueLines.Next next) {
-    OpenRun run = open(next.ref());
-    RunInfo.Queued place = run.info.origin().queued();
-    if (place == null) {
+  private void startQueuedRun(LiveQueue queue, QueueScheduler.Dispatched next) {
+    OpenRun run = requireOpenRun(next.ref());
+    RunInfo.Queued queued = run.info.origin().queued();
+    if (queued == null) {
       throw new IllegalStateException(run.info + " is in queue " + queue.name + " but was not started through it");
     }
-    forgetDuplicate(queue, place);
-    writer.putNew(queue.keys.place(run.info.run()), place(run.info, next.key(), writer.clockMs()));
-    writer.begins(run, writer.deadlineMs(place.timeoutMs(), 0));
+    releaseDeduplicationKey(queue, queued);
+    writer.putNew(queue.keys.permit(run.info.run()), encodePermit(run.info, next.key(), writer.clockMs()));
+    writer.wakeDispatched(run, writer.deadlineMs(queued.timeoutMs(), 0));
   }
 
-  private static byte[] place(RunInfo run, String key, long sinceMs) {
+  private static byte[] encodePermit(RunInfo run, String key, long sinceMs) {
     return WorkflowProto.QueuePlace.newBuilder()
         .setRun(WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot()))
         .setKey(key)
@@ -435,9 +435,9 @@ public final class QueueState {
         .toByteArray();
   }
 
-  private void forgetDuplicate(LiveQueue queue, RunInfo.Queued place) {
-    if (!place.entry().deduplicationKey().isEmpty()) {
-      writer.delete(queue.keys.duplicate(place.entry().deduplicationKey()));
+  private void releaseDeduplicationKey(LiveQueue queue, RunInfo.Queued queued) {
+    if (!queued.entry().deduplicationKey().isEmpty()) {
+      writer.delete(queue.keys.deduplication(queued.entry().deduplicationKey()));
     }
   }
 
@@ -447,50 +447,50 @@ public final class QueueState {
    * Releases the permit of a run that is suspended for at least the queue's long-sleep threshold. The wait is measured
    * from when the last of its branches started waiting.
    */
-  public void rests(RunInfo run, long wakeMs, List<RunActivity> waits) {
-    RunInfo.Queued place = run.origin().queued();
-    LiveQueue queue = place == null ? null : queues.get(place.entry().queue());
+  public void releasePermitIfLongSleep(RunInfo run, long wakeMs, List<RunActivity> waits) {
+    RunInfo.Queued queued = run.origin().queued();
+    LiveQueue queue = queued == null ? null : queues.get(queued.entry().queue());
     long longMs = queue == null ? 0 : queue.limits().longSleep().toMillis();
     if (queue == null || longMs == 0 || wakeMs - longMs < waits.stream().mapToLong(wait -> wait.since().toEpochMilli()).max().orElse(writer.clockMs())) {
       return;
     }
-    byte[] held = writer.get(queue.keys.place(run.run()));
+    byte[] held = writer.get(queue.keys.permit(run.run()));
     if (held != null) {
-      writer.delete(queue.keys.place(run.run()));
-      lines.free(queue, Stored.parse(WorkflowProto.QueuePlace.parser(), held).getKey());
-      touch(queue);
+      writer.delete(queue.keys.permit(run.run()));
+      scheduler.releaseRunPermit(queue, RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held).getKey());
+      scheduleDispatch(queue);
     }
   }
 
   /** Dequeues a finished run, or releases its permit, or passes the permit to the run that continues it. */
-  private void leave(StateWriter.EndOfQueued end) {
+  private void releaseEndedRun(StateWriter.EndedQueuedRun end) {
     RunInfo run = end.run();
-    RunInfo.Queued place = run.origin().queued();
-    LiveQueue queue = place == null ? null : queues.get(place.entry().queue());
-    if (queue == null || place == null) {
+    RunInfo.Queued queued = run.origin().queued();
+    LiveQueue queue = queued == null ? null : queues.get(queued.entry().queue());
+    if (queue == null || queued == null) {
       return;
     }
-    if (end.waited()) {
-      forgetDuplicate(queue, place);
-      lines.remove(queue, place.entry().key(), place.entry().priority(), place.ticket());
-      touch(queue);
+    if (end.wasQueued()) {
+      releaseDeduplicationKey(queue, queued);
+      scheduler.remove(queue, queued.entry().key(), queued.entry().priority(), queued.ticket());
+      scheduleDispatch(queue);
       return;
     }
-    byte[] held = writer.get(queue.keys.place(run.run()));
+    byte[] held = writer.get(queue.keys.permit(run.run()));
     if (held == null) {
       // The run released its permit before a long sleep, or the queue has been deleted and recreated.
       return;
     }
-    writer.delete(queue.keys.place(run.run()));
-    WorkflowProto.QueuePlace before = Stored.parse(WorkflowProto.QueuePlace.parser(), held);
-    RunInfo next = end.goesOn() ? writer.info(run.workflowId()) : null;
-    if (next != null && next.origin().previous() == run.run() && place.equals(next.origin().queued())) {
+    writer.delete(queue.keys.permit(run.run()));
+    WorkflowProto.QueuePlace before = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held);
+    RunInfo next = end.continuedAsNew() ? writer.info(run.workflowId()) : null;
+    if (next != null && next.origin().previous() == run.run() && queued.equals(next.origin().queued())) {
       // The run continued as new, and the new run inherits its permit.
-      writer.putNew(queue.keys.place(next.run()), place(next, before.getKey(), before.getSinceMs()));
-      changed(queue);
+      writer.putNew(queue.keys.permit(next.run()), encodePermit(next, before.getKey(), before.getSinceMs()));
+      markDirty(queue);
       return;
     }
-    lines.free(queue, before.getKey());
-    touch(queue);
+    scheduler.releaseRunPermit(queue, before.getKey());
+    scheduleDispatch(queue);
   }
 }

@@ -24,11 +24,11 @@ public final class DueIndex {
    *
    * @param wakeMs when it is to be woken
    */
-  public record Sleeping(int slot, long run, long wakeMs) {}
+  public record SleepingRun(int slot, long run, long wakeMs) {}
 
   /** Warms the store's cache with the records that deleting these runs will read. */
-  public void read(List<Command.Ref> runs) {
-    for (Command.Ref ref : runs) {
+  public void prefetchForDeletion(List<Command.RunRef> runs) {
+    for (Command.RunRef ref : runs) {
       RunInfo info = reader.info(ref.slot(), ref.run());
       if (info != null) {
         var _ = reader.info(info.workflowId());
@@ -37,12 +37,12 @@ public final class DueIndex {
   }
 
   /** Whether a finished run must be kept: its parent is open, or the latest run of its ID finds its children through it. */
-  public boolean isNeeded(RunInfo info) {
+  public boolean mustRetain(RunInfo info) {
     RunInfo successor = reader.info(info.workflowId());
     if (successor != null && successor.origin().family() == info.run()) {
       return true;
     }
-    if (info.origin().parent() == RunInfo.Origin.NOBODY) {
+    if (info.origin().parent() == RunInfo.Origin.NO_RUN) {
       return false;
     }
     // Check the newest run of the parent's ID: the parent itself, or the run that has replaced it.
@@ -54,12 +54,12 @@ public final class DueIndex {
   /** Whether an open run is the parent of this one, or has taken the parent's children over. The applier decides by the same rule. */
   public boolean hasOpenParent(RunInfo child) {
     long parentRun = child.origin().parent();
-    RunInfo parent = parentRun == RunInfo.Origin.NOBODY ? null : reader.info(child.origin().parentSlot(), parentRun);
+    RunInfo parent = parentRun == RunInfo.Origin.NO_RUN ? null : reader.info(child.origin().parentSlot(), parentRun);
     if (parent == null || isOpen(parent)) {
       return parent != null;
     }
     RunInfo newest = reader.info(parent.workflowId());
-    return newest != null && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NOBODY) && isOpen(newest);
+    return newest != null && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NO_RUN) && isOpen(newest);
   }
 
   private boolean isOpen(RunInfo info) {
@@ -71,14 +71,14 @@ public final class DueIndex {
    * Returns up to {@code limit} sleeping runs that are to be woken before {@code beforeMs}, not necessarily the
    * earliest.
    */
-  public List<Sleeping> asleep(long beforeMs, int limit) {
-    List<Sleeping> due = new ArrayList<>();
+  public List<SleepingRun> runsToWake(long beforeMs, int limit) {
+    List<SleepingRun> due = new ArrayList<>();
     for (int slot = 0; slot < KeyLayout.SLOTS && due.size() < limit; slot++) {
       int of = slot;
       reader.scan(
           keys.asleepBefore(slot, beforeMs),
           (key, value) -> {
-            due.add(new Sleeping(of, KeyLayout.timedRun(key), KeyLayout.timeMs(key)));
+            due.add(new SleepingRun(of, KeyLayout.runOfTimeIndex(key), KeyLayout.timeMs(key)));
             return due.size() < limit;
           });
     }
@@ -100,15 +100,15 @@ public final class DueIndex {
   }
 
   /** A schedule's ID and its next fire time. */
-  public record Due(String id, long dueMs) {}
+  public record DueSchedule(String id, long dueMs) {}
 
   /** Returns the next {@code limit} schedules to fire, earliest first. */
-  public List<Due> due(int limit) {
-    List<Due> due = new ArrayList<>();
+  public List<DueSchedule> nextSchedules(int limit) {
+    List<DueSchedule> due = new ArrayList<>();
     reader.scan(
         keys.schedulesDue(),
         (key, value) -> {
-          due.add(new Due(KeyLayout.scheduleDueId(key), KeyLayout.timeMs(key)));
+          due.add(new DueSchedule(KeyLayout.scheduleDueId(key), KeyLayout.timeMs(key)));
           return due.size() < limit;
         });
     return due;

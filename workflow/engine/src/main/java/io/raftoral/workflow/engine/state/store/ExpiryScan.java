@@ -40,7 +40,7 @@ public final class ExpiryScan {
    * @param examined how many runs were read
    * @param endsPass whether the next batch starts again with the first slot
    */
-  public record Batch(List<Command.Ref> runs, int examined, boolean endsPass) {}
+  public record Batch(List<Command.RunRef> runs, int examined, boolean endsPass) {}
 
   /** Scans for the runs whose workflow type and final status {@code applies} accepts. */
   public ExpiryScan(StateReader reader, BiPredicate<String, RunStatus> applies) {
@@ -52,7 +52,7 @@ public final class ExpiryScan {
   public Batch next(long beforeMs, int limit) {
     // Runs that finish later are stamped with the applied clock or later, and that clock lags behind the caller's.
     long settledMs = Math.min(beforeMs, reader.storedMeta().clockMs());
-    List<Command.Ref> expired = new ArrayList<>();
+    List<Command.RunRef> expired = new ArrayList<>();
     int examined = 0;
     while (examined < limit && slot < KeyLayout.SLOTS) {
       List<byte[]> keys = keys(beforeMs, limit - examined);
@@ -88,14 +88,14 @@ public final class ExpiryScan {
     return keys;
   }
 
-  private void examine(byte[] key, List<Command.Ref> expired) {
-    long run = KeyLayout.timedRun(key);
+  private void examine(byte[] key, List<Command.RunRef> expired) {
+    long run = KeyLayout.runOfTimeIndex(key);
     RunInfo info = reader.info(slot, run);
     RunHead head = reader.headOrNull(slot, run);
     if (info != null && head != null && applies.test(info.type(), head.status())) {
       firstExpiredMs = Math.min(firstExpiredMs, KeyLayout.timeMs(key));
-      if (!reader.dueIndex().isNeeded(info)) {
-        expired.add(new Command.Ref(run, slot));
+      if (!reader.dueIndex().mustRetain(info)) {
+        expired.add(new Command.RunRef(run, slot));
       }
     }
   }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * but false negatives are not, so the filter changes no result and may differ between nodes. A slot is loaded from the
  * store only once its failed lookups have cost about as much as loading it, so nothing is read at startup.
  *
- * <p>{@link #mayHave} is thread-safe. The other methods are confined to the thread that holds the {@code Applier}.
+ * <p>{@link #mightContain} is thread-safe. The other methods are confined to the thread that holds the {@code Applier}.
  */
 public final class IdFilter {
   /** A slot with more IDs is not filtered. This caps the filter at eight million IDs and 16 MiB. */
-  static final int MAX_IDS_OF_SLOT = 2_048;
+  static final int MAX_IDS_PER_SLOT = 2_048;
 
   /** One lookup of an absent ID costs about as much as scanning this many IDs. */
-  private static final int IDS_FOR_A_MISS = 16;
+  private static final int SCANNED_IDS_PER_MISS = 16;
 
   /** Null for a slot that is not loaded. The arrays are copy-on-write. */
   private final AtomicReferenceArray<short @Nullable []> hashes = new AtomicReferenceArray<>(KeyLayout.SLOTS);
@@ -32,10 +32,10 @@ public final class IdFilter {
   private final short[] changes = new short[KeyLayout.SLOTS];
 
   /** The slots to load after the current batch is written. */
-  private final BitSet wanted = new BitSet();
+  private final BitSet slotsToLoad = new BitSet();
 
   /** False if the store certainly lacks the {@linkplain KeyLayout#id key of an id}. */
-  boolean mayHave(byte[] key) {
+  boolean mightContain(byte[] key) {
     short[] known = hashes.get(KeyLayout.slotOf(key));
     return known == null || Arrays.binarySearch(known, hash(key)) >= 0;
   }
@@ -50,8 +50,8 @@ public final class IdFilter {
     short[] known = hashes.get(slot);
     if (known == null) {
       long expected = runs / KeyLayout.SLOTS;
-      if (expected < MAX_IDS_OF_SLOT && ++changes[slot] > expected / IDS_FOR_A_MISS) {
-        wanted.set(slot);
+      if (expected < MAX_IDS_PER_SLOT && ++changes[slot] > expected / SCANNED_IDS_PER_MISS) {
+        slotsToLoad.set(slot);
       }
       return;
     }
@@ -60,8 +60,8 @@ public final class IdFilter {
     if (at < 0) {
       return;
     }
-    if (known.length == MAX_IDS_OF_SLOT) {
-      giveUp(slot);
+    if (known.length == MAX_IDS_PER_SLOT) {
+      unloadOversizedSlot(slot);
       return;
     }
     short[] more = new short[known.length + 1];
@@ -77,21 +77,21 @@ public final class IdFilter {
   void remove(byte[] key) {
     int slot = KeyLayout.slotOf(key);
     short[] known = hashes.get(slot);
-    if (known != null && ++changes[slot] > IDS_FOR_A_MISS + known.length / 2) {
-      wanted.set(slot);
+    if (known != null && ++changes[slot] > SCANNED_IDS_PER_MISS + known.length / 2) {
+      slotsToLoad.set(slot);
     }
   }
 
   /** Loads the slots for which that now pays off. The store must contain all additions and removals so far. */
-  void written(KeyLayout keys, StateStore store) {
-    for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
-      read(slot, keys.ids(slot), store);
+  void loadPendingSlots(KeyLayout keys, StateStore store) {
+    for (int slot = slotsToLoad.nextSetBit(0); slot >= 0; slot = slotsToLoad.nextSetBit(slot + 1)) {
+      loadSlot(slot, keys.ids(slot), store);
     }
-    wanted.clear();
+    slotsToLoad.clear();
   }
 
-  private void read(int slot, KeyLayout.Range ids, StateStore store) {
-    short[][] found = {new short[IDS_FOR_A_MISS]};
+  private void loadSlot(int slot, KeyLayout.Range ids, StateStore store) {
+    short[][] found = {new short[SCANNED_IDS_PER_MISS]};
     int[] count = {0};
     store.scan(
         ids.from(),
@@ -101,10 +101,10 @@ public final class IdFilter {
             found[0] = Arrays.copyOf(found[0], 2 * count[0]);
           }
           found[0][count[0]++] = hash(key);
-          return count[0] <= MAX_IDS_OF_SLOT;
+          return count[0] <= MAX_IDS_PER_SLOT;
         });
-    if (count[0] > MAX_IDS_OF_SLOT) {
-      giveUp(slot);
+    if (count[0] > MAX_IDS_PER_SLOT) {
+      unloadOversizedSlot(slot);
       return;
     }
     short[] known = Arrays.copyOf(found[0], count[0]);
@@ -117,13 +117,13 @@ public final class IdFilter {
    * Unloads a slot that has too many IDs. It is retried after as many additions again, since some IDs may be gone by
    * then.
    */
-  private void giveUp(int slot) {
+  private void unloadOversizedSlot(int slot) {
     hashes.set(slot, null);
-    changes[slot] = -MAX_IDS_OF_SLOT;
+    changes[slot] = -MAX_IDS_PER_SLOT;
   }
 
   /** Marks every slot as loaded and empty. The store must contain no IDs. */
-  void empty() {
+  void markStoreEmpty() {
     short[] none = {};
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
       hashes.set(slot, none);
@@ -131,12 +131,12 @@ public final class IdFilter {
   }
 
   /** Unloads every slot, before the store's state is replaced. */
-  public void clear() {
+  public void unloadAll() {
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
       hashes.set(slot, null);
     }
     Arrays.fill(changes, (short) 0);
-    wanted.clear();
+    slotsToLoad.clear();
   }
 
   /** Fibonacci hashing: takes the upper bits of a product with the golden ratio, which depend on all input bits. */

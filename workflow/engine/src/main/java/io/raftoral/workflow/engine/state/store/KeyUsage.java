@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.payload.Envelopes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -104,9 +104,9 @@ public final class KeyUsage {
       runPrefix = layout.run(slot, run);
     }
     if (Arrays.equals(key, layout.info(slot, run))) {
-      workflowId = Stored.info(run, value).workflowId();
+      workflowId = RecordCodec.decodeInfo(run, value).workflowId();
     } else if (Arrays.equals(key, layout.head(slot, run))) {
-      finished = Stored.head(value).status().ended();
+      finished = RecordCodec.head(value).status().ended();
     }
     keysOfRun.addAll(keyIds);
   }

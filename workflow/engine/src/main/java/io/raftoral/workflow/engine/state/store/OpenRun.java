@@ -4,7 +4,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. */
 public final class OpenRun {
-  private static final long NOWHERE = -2;
+  private static final long NOT_INDEXED = -2;
   private static final long BASE_BYTES = 512;
   private static final long BRANCH_BYTES = 160;
   private static final long HEADER_BYTES = 256;
@@ -34,7 +34,7 @@ public final class OpenRun {
    * Whether {@link StateWriter} has listed the run to be written. The next flag does the same for reporting its
    * revision.
    */
-  boolean isUnwritten;
+  boolean isDirty;
 
   boolean isRevised;
 
@@ -50,21 +50,21 @@ public final class OpenRun {
   private long revision;
   private long wakeMs = RunHead.AWAKE;
 
-  /** The wake time under which the run is currently indexed in the store, or {@link #NOWHERE} if it is not indexed. */
-  private long indexedMs = NOWHERE;
+  /** The wake time under which the run is currently indexed in the store, or {@link #NOT_INDEXED} if it is not indexed. */
+  private long indexedWakeMs = NOT_INDEXED;
 
-  private RunHead.Asks asks = RunHead.Asks.NONE;
+  private RunHead.Requests asks = RunHead.Requests.NONE;
 
   /** What the run is waiting for while it sleeps. */
   private List<RunActivity> activities = List.of();
 
-  private List<Long> turns = List.of();
+  private List<Long> parkedWaiters = List.of();
 
   /** Whether something other than a step has changed the head, so that it must be written. */
   private boolean headChanged;
 
   /** The head just before the steps that follow its last change in this batch, or null if there are no such steps. */
-  private @Nullable RunHead beforeSteps;
+  private @Nullable RunHead headBeforeSteps;
 
   /**
    * False if the run certainly has no children. This avoids a scan that costs more than a typical run does in total.
@@ -75,15 +75,15 @@ public final class OpenRun {
   private Map<String, Long> firstAssigned;
 
   /** Variables assigned since the last {@link #write}, with the location of their last assignment. */
-  private Map<String, Place> dirtyVariables = Map.of();
+  private Map<String, Location> dirtyVariables = Map.of();
 
   /** Branches changed since the last {@link #write}. */
   private Map<BranchPath, BranchHead> dirtyBranches = Map.of();
 
-  private long bytes;
+  private long estimatedBytes;
 
   /** A position in a branch's journal. */
-  private record Place(BranchPath branch, long position) {}
+  private record Location(BranchPath branch, long position) {}
 
   /** Creates the state of a new run. */
   OpenRun(RunInfo info) {
@@ -107,14 +107,14 @@ public final class OpenRun {
     checkpoints = head.checkpoints();
     revision = head.revision();
     wakeMs = head.wakeMs();
-    indexedMs = wakeMs;
-    asks = head.asks();
+    indexedWakeMs = wakeMs;
+    asks = head.requests();
     activities = head.activities();
-    turns = head.turns();
+    parkedWaiters = head.parkedWaiters();
     mayHaveChildren = checkpoints > 0;
   }
 
-  public boolean ended() {
+  public boolean isEnded() {
     return status.ended();
   }
 
@@ -123,11 +123,11 @@ public final class OpenRun {
   }
 
   /** Whether the branch exists. The main branch always does; others exist once they are forked. */
-  public boolean knows(BranchPath branch) {
+  public boolean hasBranch(BranchPath branch) {
     return branch.equals(BranchPath.MAIN) || branches.containsKey(branch);
   }
 
-  public void branch(BranchPath branch, BranchHead head) {
+  public void setBranch(BranchPath branch, BranchHead head) {
     if (branch.equals(BranchPath.MAIN)) {
       main = head;
     } else {
@@ -148,28 +148,28 @@ public final class OpenRun {
   }
 
   /** Records a change other than a step. */
-  void touched() {
+  void recordChange() {
     revision++;
-    headChanges();
+    markHeadChanged();
   }
 
   /**
-   * Records a step. The head is not rewritten: readers derive the change from the journal, see {@link Stored#after}.
+   * Records a step. The head is not rewritten: readers derive the change from the journal, see {@link RecordCodec#advanceHead}.
    */
-  void stepped() {
-    if (headChanged && beforeSteps == null) {
-      beforeSteps = head();
+  void recordStep() {
+    if (headChanged && headBeforeSteps == null) {
+      headBeforeSteps = head();
     }
     revision++;
   }
 
   /** Marks the head as changed by something other than a step. */
-  private void headChanges() {
+  private void markHeadChanged() {
     headChanged = true;
-    beforeSteps = null;
+    headBeforeSteps = null;
   }
 
-  public boolean asleep() {
+  public boolean isAsleep() {
     return wakeMs != RunHead.AWAKE;
   }
 
@@ -178,10 +178,10 @@ public final class OpenRun {
     return wakeMs;
   }
 
-  void rest(long untilMs, List<RunActivity> waitsFor) {
+  void sleep(long untilMs, List<RunActivity> waitsFor) {
     wakeMs = untilMs;
     activities = waitsFor;
-    headChanges();
+    markHeadChanged();
   }
 
   void wake() {
@@ -189,38 +189,38 @@ public final class OpenRun {
     activities = List.of();
   }
 
-  /** The numbers of the run's {@code KeptTurns} entries. */
-  public List<Long> turns() {
-    return turns;
+  /** The numbers of the run's {@code ParkedWaiters} entries. */
+  public List<Long> parkedWaiters() {
+    return parkedWaiters;
   }
 
   /** Replaces those numbers. Does not mark the head as changed; the calling command must do so. */
-  public void turns(List<Long> changed) {
-    turns = changed;
+  public void parkedWaiters(List<Long> changed) {
+    parkedWaiters = changed;
   }
 
-  /** The estimated memory use as of the last call of {@link #growth}. */
-  long bytes() {
-    return bytes;
+  /** The estimated memory use as of the last call of {@link #updateSizeEstimate}. */
+  long estimatedBytes() {
+    return estimatedBytes;
   }
 
   /** Re-estimates the memory use and returns the increase in bytes. */
-  long growth() {
-    long before = bytes;
-    bytes =
+  long updateSizeEstimate() {
+    long before = estimatedBytes;
+    estimatedBytes =
         BASE_BYTES
             + info.retainedInputBytes()
             + HEADER_BYTES * info.origin().headers().size()
             + BRANCH_BYTES * branches.size()
             + VARIABLE_BYTES * firstAssigned.size();
-    return bytes - before;
+    return estimatedBytes - before;
   }
 
   public boolean mayHaveChildren() {
     return mayHaveChildren;
   }
 
-  public void childStarted() {
+  public void recordChildStart() {
     mayHaveChildren = true;
   }
 
@@ -228,67 +228,67 @@ public final class OpenRun {
     return checkpoints;
   }
 
-  public void advanced(int positions) {
+  public void addCheckpoints(int positions) {
     checkpoints += positions;
   }
 
   /** Records a variable assignment, unless its value was rejected. */
-  public void assigned(Outcome.Assigned outcome, BranchPath branch, long position) {
+  public void recordAssignment(Outcome.Assigned outcome, BranchPath branch, long position) {
     if (!(outcome.result() instanceof Result.Value)) {
       return;
     }
-    Place place = new Place(branch, position);
+    Location location = new Location(branch, position);
     if (firstAssigned.isEmpty()) {
       firstAssigned = new HashMap<>();
     }
     if (dirtyVariables.isEmpty()) {
       dirtyVariables = new LinkedHashMap<>();
     }
-    firstAssigned.putIfAbsent(outcome.variable(), order(place));
-    dirtyVariables.put(outcome.variable(), place);
+    firstAssigned.putIfAbsent(outcome.variable(), order(location));
+    dirtyVariables.put(outcome.variable(), location);
   }
 
   /** Records forked branches. Each one starts with the forking outcome's author, whom its first outcome continues. */
-  public void forked(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
+  public void recordFork(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
     for (int child = 0; child < outcome.children(); child++) {
-      branch(branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
+      setBranch(branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
     }
   }
 
   /**
    * Finishes the run and returns its final head. The caller puts it immediately, because the same batch may read it.
    */
-  RunHead end(RunStatus how, long atMs, String by) {
-    status = how;
+  RunHead end(RunStatus finalStatus, long atMs, String serviceRelease) {
+    status = finalStatus;
     endedMs = atMs;
-    release = by;
+    release = serviceRelease;
     headChanged = false;
-    beforeSteps = null;
+    headBeforeSteps = null;
     return head();
   }
 
   public RunHead head() {
-    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, turns);
+    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, parkedWaiters);
   }
 
   /** Returns the sort key of a location: its position in the main branch, or that of the fork it descends from. */
-  private static long order(Place place) {
-    return place.branch().path().isEmpty() ? place.position() : place.branch().path().getFirst().position();
+  private static long order(Location location) {
+    return location.branch().path().isEmpty() ? location.position() : location.branch().path().getFirst().position();
   }
 
-  public RunHead.Asks asks() {
+  public RunHead.Requests asks() {
     return asks;
   }
 
-  public void asks(RunHead.Asks changed) {
+  public void asks(RunHead.Requests changed) {
     asks = changed;
   }
 
   /** Removes the run from the index of awake runs or of sleeping runs, whichever contains it. */
-  void leaveIndex(KeyLayout keys, StateStore.Batch batch) {
-    if (indexedMs != NOWHERE) {
-      batch.delete(indexKey(keys, indexedMs));
-      indexedMs = NOWHERE;
+  void removeFromIndex(KeyLayout keys, StateStore.Batch batch) {
+    if (indexedWakeMs != NOT_INDEXED) {
+      batch.delete(indexKey(keys, indexedWakeMs));
+      indexedWakeMs = NOT_INDEXED;
     }
   }
 
@@ -298,25 +298,25 @@ public final class OpenRun {
 
   /** Adds the changes since the previous call to the batch. */
   void write(KeyLayout keys, StateStore.Batch batch) {
-    if (!ended() && indexedMs != wakeMs) {
-      leaveIndex(keys, batch);
+    if (!isEnded() && indexedWakeMs != wakeMs) {
+      removeFromIndex(keys, batch);
       batch.put(indexKey(keys, wakeMs), new byte[0]);
-      indexedMs = wakeMs;
+      indexedWakeMs = wakeMs;
     }
     // Leave trailing steps out of the stored head: the store's contents must not depend on batch boundaries.
-    RunHead changed = beforeSteps != null ? beforeSteps : headChanged ? head() : null;
+    RunHead changed = headBeforeSteps != null ? headBeforeSteps : headChanged ? head() : null;
     if (changed != null) {
-      batch.put(keys.head(info.slot(), info.run()), Stored.head(changed));
+      batch.put(keys.head(info.slot(), info.run()), RecordCodec.head(changed));
     }
     dirtyVariables.forEach(
         (name, last) ->
             batch.put(
                 keys.variable(info.slot(), info.run(), name),
-                Stored.variable(last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
+                RecordCodec.encodeVariable(last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
     dirtyBranches.forEach(
-        (branch, head) -> batch.put(keys.branch(info.slot(), info.run(), branch), Stored.branchHead(branch, head)));
+        (branch, head) -> batch.put(keys.branch(info.slot(), info.run(), branch), RecordCodec.encodeBranchHead(branch, head)));
     headChanged = false;
-    beforeSteps = null;
+    headBeforeSteps = null;
     dirtyVariables = Map.of();
     dirtyBranches = Map.of();
   }

@@ -3,11 +3,11 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.KeptTurns;
+import io.raftoral.workflow.engine.state.queue.ParkedWaiters;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ public final class PermitReader {
   private final StateReader reader;
 
   /** A permit that a run holds under a concurrency key, which may be empty. */
-  public record RunPermit(Command.Ref run, String key) {}
+  public record RunPermit(Command.RunRef run, String key) {}
 
   /** Reads from the applied state. */
   public PermitReader(StateReader reader) {
@@ -28,7 +28,7 @@ public final class PermitReader {
   /** The limits of a queue, or null if it does not exist. */
   public @Nullable QueueLimits limits(String queue) {
     byte[] stored = reader.get(reader.keys.queue(queue));
-    return stored == null ? null : QueueCodec.decode(Stored.parse(WorkflowProto.Queue.parser(), stored).getLimits());
+    return stored == null ? null : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits());
   }
 
   /** The permits that runs hold, among the first {@code max} permits of a queue. Permits of side effects are omitted. */
@@ -36,11 +36,11 @@ public final class PermitReader {
     List<RunPermit> permits = new ArrayList<>();
     int[] examined = {0};
     reader.scan(
-        reader.keys.ofQueue(queue).places(),
+        reader.keys.queueKeys(queue).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place = Stored.parse(WorkflowProto.QueuePlace.parser(), value);
+          WorkflowProto.QueuePlace place = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
           if (place.getEffect().isEmpty()) {
-            permits.add(new RunPermit(new Command.Ref(place.getRun().getRun(), place.getRun().getSlot()), place.getKey()));
+            permits.add(new RunPermit(new Command.RunRef(place.getRun().getRun(), place.getRun().getSlot()), place.getKey()));
           }
           return ++examined[0] < max;
         });
@@ -50,16 +50,16 @@ public final class PermitReader {
   /** The queue entry of a run that is still queued, or null if the run is not waiting for its permit. */
   public @Nullable QueueEntry queuedEntry(RunInfo run) {
     RunInfo.Queued queued = run.origin().queued();
-    return queued != null && reader.waits(run) ? queued.entry() : null;
+    return queued != null && reader.isQueued(run) ? queued.entry() : null;
   }
 
   /** The queue entries of the side effects that a suspended run is waiting to start. */
   public List<QueueEntry> effectEntries(RunHead head) {
     List<QueueEntry> entries = new ArrayList<>();
-    for (long turn : head.turns()) {
-      byte[] stored = reader.get(reader.keys.placeAsked(KeptTurns.SLEEPERS, turn));
+    for (long turn : head.parkedWaiters()) {
+      byte[] stored = reader.get(reader.keys.permitRequest(ParkedWaiters.PARKED_HOLDER, turn));
       if (stored != null) {
-        entries.add(QueueCodec.decode(Stored.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
+        entries.add(QueueCodec.decode(RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
       }
     }
     return entries;

@@ -8,7 +8,7 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.engine.state.apply.Applier.Meta;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
@@ -55,7 +55,7 @@ public final class StateImage {
         keys.group().to(),
         (key, value) -> {
           if (Arrays.equals(key, meta)) {
-            applied[0] = Stored.meta(value).applied();
+            applied[0] = RecordCodec.meta(value).applied();
           }
           return false;
         });
@@ -105,13 +105,13 @@ public final class StateImage {
    *
    * @param clusterId replaces the old cluster's ID, if it had one; null keeps the old ID
    */
-  public record Founding(ConfState members, @Nullable String clusterId) {
+  public record NewCluster(ConfState members, @Nullable String clusterId) {
     /**
      * How far terms and owner table versions are advanced. Services that check fencing tokens have seen those of the
      * old cluster, which may have kept running after the backup. It is assumed to have made fewer than a million
      * further changes.
      */
-    public static final long GAP = 1_000_000;
+    public static final long FENCING_TOKEN_GAP = 1_000_000;
   }
 
   /** Stages the parts of a snapshot or backup without affecting the current state. */
@@ -127,7 +127,7 @@ public final class StateImage {
     private @Nullable SnapshotMetadata found;
 
     /** The settings of the new cluster, or null if the state is restored into the cluster it came from. */
-    private final @Nullable Founding founding;
+    private final @Nullable NewCluster newCluster;
 
     /**
      * Creates an empty staging area for a snapshot.
@@ -141,16 +141,16 @@ public final class StateImage {
     /**
      * Creates an empty staging area for a backup.
      *
-     * @param founding the settings of the new cluster, or null to restore the same cluster
+     * @param newCluster the settings of the new cluster, or null to restore the same cluster
      */
-    public Staging(KeyLayout keys, StateStore store, @Nullable Founding founding) {
-      this(keys, store, null, founding);
+    public Staging(KeyLayout keys, StateStore store, @Nullable NewCluster newCluster) {
+      this(keys, store, null, newCluster);
     }
 
     private Staging(
-        KeyLayout keys, StateStore store, @Nullable SnapshotMetadata expected, @Nullable Founding founding) {
+        KeyLayout keys, StateStore store, @Nullable SnapshotMetadata expected, @Nullable NewCluster newCluster) {
       this.expected = expected;
-      this.founding = founding;
+      this.newCluster = newCluster;
       this.group = keys.group().from();
       this.meta = keys.meta();
       this.roster = keys.roster();
@@ -174,23 +174,23 @@ public final class StateImage {
                   + "; use the release that wrote it, or a newer one");
         }
         while (part.hasRemaining()) {
-          byte[] key = new byte[checked(part.getInt(), part) + group.length];
-          byte[] value = new byte[checked(part.getInt(), part)];
+          byte[] key = new byte[checkLength(part.getInt(), part) + group.length];
+          byte[] value = new byte[checkLength(part.getInt(), part)];
           System.arraycopy(group, 0, key, 0, group.length);
           part.get(key, group.length, key.length - group.length).get(value);
-          if (founding != null && Arrays.equals(key, roster)) {
+          if (newCluster != null && Arrays.equals(key, roster)) {
             // Drop the old cluster's roster: the new cluster starts with its own initial members.
             continue;
           }
-          if (founding != null && Arrays.equals(key, owners)) {
+          if (newCluster != null && Arrays.equals(key, owners)) {
             value =
-                OwnerTable.decode(Stored.parse(WorkflowProto.Owners.parser(), value)).founding(Founding.GAP).encode().toByteArray();
+                OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), value)).forRestoredCluster(NewCluster.FENCING_TOKEN_GAP).encode().toByteArray();
           }
           if (Arrays.equals(key, meta)) {
-            Meta own = Stored.meta(value);
-            if (founding != null) {
-              own = own.founding(founding.members(), founding.clusterId());
-              value = Stored.meta(own);
+            Meta own = RecordCodec.meta(value);
+            if (newCluster != null) {
+              own = own.forRestoredCluster(newCluster.members(), newCluster.clusterId());
+              value = RecordCodec.meta(own);
             }
             found = own.applied();
           }
@@ -201,7 +201,7 @@ public final class StateImage {
       }
     }
 
-    private static int checked(int length, ByteBuffer in) {
+    private static int checkLength(int length, ByteBuffer in) {
       if (length < 0 || length > in.remaining()) {
         throw new IllegalArgumentException("a part of a state holds a record of " + length + " bytes; it is damaged");
       }
@@ -209,7 +209,7 @@ public final class StateImage {
     }
 
     /** Returns the log prefix that the parts contain, or empty metadata if no part has included it yet. */
-    public SnapshotMetadata found() {
+    public SnapshotMetadata stagedMetadata() {
       return found == null ? SnapshotMetadata.EMPTY : found;
     }
 
@@ -247,7 +247,7 @@ public final class StateImage {
           sha.update(key, group.from().length, keyBytes);
           sha.update(value);
           if (Arrays.equals(key, meta)) {
-            index[0] = Stored.meta(value).applied().index();
+            index[0] = RecordCodec.meta(value).applied().index();
           }
           return true;
         });

@@ -14,20 +14,20 @@ import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.codec.RecordPage;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Lending;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
-import io.raftoral.workflow.engine.state.model.RequestPrint;
+import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.EffectPlace;
+import io.raftoral.workflow.engine.state.queue.EffectPermit;
 import io.raftoral.workflow.engine.state.queue.LiveQueue;
 import io.raftoral.workflow.engine.state.queue.RecentStarts;
 import io.raftoral.workflow.wire.Holder;
@@ -61,7 +61,7 @@ public sealed class StateReader permits StateWriter {
   private static final int MAX_READ_BYTES = 1 << 20;
 
   /** A range scan must seek in every table of the store, which costs about as much as this many point reads. */
-  private static final int READS_FOR_A_WALK = 4;
+  private static final int POINT_READS_PER_SCAN = 4;
 
   public final KeyLayout keys;
   final StateStore store;
@@ -99,7 +99,7 @@ public sealed class StateReader permits StateWriter {
   /** Returns the group's metadata and counters as of the last written batch. */
   final Applier.Meta storedMeta() {
     byte[] stored = get(keys.meta());
-    return stored == null ? Applier.Meta.EMPTY : Stored.meta(stored);
+    return stored == null ? Applier.Meta.EMPTY : RecordCodec.meta(stored);
   }
 
   /** The number that the next run will get. */
@@ -108,12 +108,12 @@ public sealed class StateReader permits StateWriter {
   }
 
   /** How many runs the state holds, open and finished. */
-  public long storedRuns() {
+  public long storedRunCount() {
     Applier.Meta meta = storedMeta();
     return meta.openRuns() + meta.endedRuns();
   }
 
-  public final void each(KeyLayout.Range range, BiConsumer<byte[], byte[]> visitor) {
+  public final void forEach(KeyLayout.Range range, BiConsumer<byte[], byte[]> visitor) {
     scan(
         range,
         (key, value) -> {
@@ -122,7 +122,7 @@ public sealed class StateReader permits StateWriter {
         });
   }
 
-  final byte[] present(byte[] key) {
+  final byte[] getRequired(byte[] key) {
     byte[] value = get(key);
     if (value == null) {
       throw new IllegalStateException(
@@ -135,12 +135,12 @@ public sealed class StateReader permits StateWriter {
 
   /** Returns the newest run of a workflow ID, or null if there is none. */
   public @Nullable RunInfo info(String workflowId) {
-    long run = newest(workflowId);
-    RunInfo found = run == RunInfo.Origin.NOBODY ? null : info(KeyLayout.slot(workflowId), run);
+    long run = newestRun(workflowId);
+    RunInfo found = run == RunInfo.Origin.NO_RUN ? null : info(KeyLayout.slot(workflowId), run);
     // A run that was deleted between the two reads is no longer the newest. If it still is, its record must exist.
-    return found != null || newest(workflowId) != run || run == RunInfo.Origin.NOBODY
+    return found != null || newestRun(workflowId) != run || run == RunInfo.Origin.NO_RUN
         ? found
-        : Stored.info(run, present(keys.info(KeyLayout.slot(workflowId), run)));
+        : RecordCodec.decodeInfo(run, getRequired(keys.info(KeyLayout.slot(workflowId), run)));
   }
 
   /** Returns a specific run of a workflow ID, or null if the ID has no such run or it was deleted. */
@@ -152,19 +152,19 @@ public sealed class StateReader permits StateWriter {
   /** Returns a run by its number, or null if it does not exist. */
   public @Nullable RunInfo info(int slot, long run) {
     byte[] stored = get(keys.info(slot, run));
-    return stored == null ? null : Stored.info(run, stored);
+    return stored == null ? null : RecordCodec.decodeInfo(run, stored);
   }
 
-  /** Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none. */
-  final long newest(String workflowId) {
+  /** Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NO_RUN} if there is none. */
+  final long newestRun(String workflowId) {
     byte[] key = keys.id(workflowId);
-    byte[] numbers = ids == null || ids.mayHave(key) ? get(key) : null;
-    return numbers == null ? RunInfo.Origin.NOBODY : ByteBuffer.wrap(numbers).getLong();
+    byte[] numbers = ids == null || ids.mightContain(key) ? get(key) : null;
+    return numbers == null ? RunInfo.Origin.NO_RUN : ByteBuffer.wrap(numbers).getLong();
   }
 
   /** Whether a run with this workflow ID exists. */
-  public boolean has(String workflowId) {
-    return newest(workflowId) != RunInfo.Origin.NOBODY;
+  public boolean hasWorkflow(String workflowId) {
+    return newestRun(workflowId) != RunInfo.Origin.NO_RUN;
   }
 
   /**
@@ -173,46 +173,46 @@ public sealed class StateReader permits StateWriter {
    */
   public boolean isOpen(String workflowId, long run) {
     byte[] stored = get(keys.head(KeyLayout.slot(workflowId), run));
-    return stored != null && !Stored.head(stored).status().ended();
+    return stored != null && !RecordCodec.head(stored).status().ended();
   }
 
   /** Whether this run is the newest run of its workflow ID. */
   public boolean isNewest(RunInfo info) {
-    return newest(info.workflowId()) == info.run();
+    return newestRun(info.workflowId()) == info.run();
   }
 
   /**
    * Returns the first run of the ID's current {@code continueAsNew} chain, which is the last run that was started or
    * restarted. Formats before 3 do not record it; then the newest run is returned.
    */
-  final long first(String workflowId) {
-    ByteBuffer numbers = ByteBuffer.wrap(present(keys.id(workflowId)));
+  final long firstRunOfChain(String workflowId) {
+    ByteBuffer numbers = ByteBuffer.wrap(getRequired(keys.id(workflowId)));
     long newest = numbers.getLong();
     return numbers.hasRemaining() ? numbers.getLong() : newest;
   }
 
   /** Whether {@code newest} is the run {@code earlier}, or a later run of the same {@code continueAsNew} chain. */
-  public boolean continues(RunInfo newest, long earlier) {
-    return first(newest.workflowId()) <= earlier && earlier <= newest.run();
+  public boolean isContinuationOf(RunInfo newest, long earlier) {
+    return firstRunOfChain(newest.workflowId()) <= earlier && earlier <= newest.run();
   }
 
   /** Returns the current head of a run. */
   public RunHead head(RunInfo info) {
-    return current(info.slot(), info.run(), Stored.head(present(keys.head(info.slot(), info.run()))));
+    return withLatestStep(info.slot(), info.run(), RecordCodec.head(getRequired(keys.head(info.slot(), info.run()))));
   }
 
   /** Returns the current head of a run, or null if the run was deleted. */
   public @Nullable RunHead headOrNull(int slot, long run) {
     byte[] stored = get(keys.head(slot, run));
-    return stored == null ? null : current(slot, run, Stored.head(stored));
+    return stored == null ? null : withLatestStep(slot, run, RecordCodec.head(stored));
   }
 
   /**
    * Brings the stored head {@code read} up to date with the last journal record, because steps do not rewrite the
    * head.
    */
-  private RunHead current(int slot, long run, RunHead read) {
-    if (read.status().ended() || read.asleep()) {
+  private RunHead withLatestStep(int slot, long run, RunHead read) {
+    if (read.status().ended() || read.isAsleep()) {
       return read;
     }
     long[] last = {0};
@@ -231,29 +231,29 @@ public sealed class StateReader permits StateWriter {
     }
     // Read the head again after the record, so that it includes every change up to that record that was not a step.
     byte[] stored = get(keys.head(slot, run));
-    return Stored.after(stored == null ? read : Stored.head(stored), last[0], record[0]);
+    return RecordCodec.advanceHead(stored == null ? read : RecordCodec.head(stored), last[0], record[0]);
   }
 
   /**
    * Returns a run's status. Cheaper than {@link #head}: steps do not change the status, so the journal is not read.
    */
   public RunStatus status(RunInfo info) {
-    return Stored.head(present(keys.head(info.slot(), info.run()))).status();
+    return RecordCodec.head(getRequired(keys.head(info.slot(), info.run()))).status();
   }
 
   /**
-   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NOBODY} if there is none.
+   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NO_RUN} if there is none.
    */
   public long successor(RunInfo info) {
-    long[] next = {RunInfo.Origin.NOBODY};
-    if (newest(info.workflowId()) > info.run()) {
+    long[] next = {RunInfo.Origin.NO_RUN};
+    if (newestRun(info.workflowId()) > info.run()) {
       // A linear scan is enough: few other runs of this slot have started in between.
-      runs(
+      scanRuns(
           info.slot(),
           info.run() + 1,
           (later, head) -> {
-            next[0] = later.workflowId().equals(info.workflowId()) ? later.run() : RunInfo.Origin.NOBODY;
-            return next[0] == RunInfo.Origin.NOBODY && later.slot() == info.slot();
+            next[0] = later.workflowId().equals(info.workflowId()) ? later.run() : RunInfo.Origin.NO_RUN;
+            return next[0] == RunInfo.Origin.NO_RUN && later.slot() == info.slot();
           });
     }
     return next[0];
@@ -272,16 +272,16 @@ public sealed class StateReader permits StateWriter {
    * @param fromSlot the first slot to visit
    * @param fromRun the lowest run number to visit in that slot
    */
-  public void runs(int fromSlot, long fromRun, RunVisitor visitor) {
-    runsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
+  public void scanRuns(int fromSlot, long fromRun, RunVisitor visitor) {
+    scanRunsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
   }
 
-  /** Like {@link #runs}, for the runs whose numbers are at least {@code minRun} and less than {@code endRun}. */
-  public void runsBetween(long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
+  /** Like {@link #scanRuns}, for the runs whose numbers are at least {@code minRun} and less than {@code endRun}. */
+  public void scanRunsBetween(long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
     boolean[] more = {true};
     @Nullable RunInfo[] info = new RunInfo[1];
     for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot++) {
-      int present = slot;
+      int currentSlot = slot;
       KeyLayout.Range runs = keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
       store.leap(
           runs.from(),
@@ -289,23 +289,23 @@ public sealed class StateReader permits StateWriter {
           (key, value) -> {
             long run = KeyLayout.runNumber(key);
             if (info[0] == null) {
-              info[0] = Stored.info(run, value);
-              return keys.head(present, run);
+              info[0] = RecordCodec.decodeInfo(run, value);
+              return keys.head(currentSlot, run);
             }
-            more[0] = visitor.visit(info[0], current(present, run, Stored.head(value)));
+            more[0] = visitor.visit(info[0], withLatestStep(currentSlot, run, RecordCodec.head(value)));
             info[0] = null;
-            return more[0] ? keys.run(present, run + 1) : null;
+            return more[0] ? keys.run(currentSlot, run + 1) : null;
           });
     }
   }
 
-  /** Like {@link #runs}, for open runs only. Uses the open-run indexes, so finished runs add no cost. */
-  public void openRuns(int fromSlot, long fromRun, RunVisitor visitor) {
+  /** Like {@link #scanRuns}, for open runs only. Uses the open-run indexes, so finished runs add no cost. */
+  public void scanOpenRuns(int fromSlot, long fromRun, RunVisitor visitor) {
     for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot++) {
-      NavigableSet<Long> numbers = new TreeSet<>(awake(slot));
-      each(keys.asleep(slot), (key, value) -> numbers.add(KeyLayout.timedRun(key)));
+      NavigableSet<Long> numbers = new TreeSet<>(awakeRunNumbers(slot));
+      forEach(keys.asleep(slot), (key, value) -> numbers.add(KeyLayout.runOfTimeIndex(key)));
       // Read the awake index again: a run that woke between the two scans was missed by both.
-      numbers.addAll(awake(slot));
+      numbers.addAll(awakeRunNumbers(slot));
       for (long run : numbers.tailSet(slot == fromSlot ? fromRun : 0, true)) {
         RunInfo info = info(slot, run);
         RunHead head = headOrNull(slot, run);
@@ -316,18 +316,18 @@ public sealed class StateReader permits StateWriter {
     }
   }
 
-  private List<Long> awake(int slot) {
+  private List<Long> awakeRunNumbers(int slot) {
     List<Long> runs = new ArrayList<>();
-    each(keys.open(slot), (key, value) -> runs.add(KeyLayout.runNumber(key)));
+    forEach(keys.open(slot), (key, value) -> runs.add(KeyLayout.runNumber(key)));
     return runs;
   }
 
   /** Returns the open runs that are awake and their heads, ordered by slot and number. Large inputs are omitted. */
-  public Map<RunInfo, RunHead> awake() {
+  public Map<RunInfo, RunHead> awakeRuns() {
     Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
-      for (long run : awake(slot)) {
-        RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
+      for (long run : awakeRunNumbers(slot)) {
+        RunInfo info = RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
         awake.put(info, head(info));
       }
     }
@@ -342,7 +342,7 @@ public sealed class StateReader permits StateWriter {
       return head(info).main();
     }
     byte[] stored = get(keys.branch(info.slot(), info.run(), branch));
-    return stored == null ? BranchHead.EMPTY : Stored.branchHead(stored);
+    return stored == null ? BranchHead.EMPTY : RecordCodec.decodeBranchHead(stored);
   }
 
   /**
@@ -359,7 +359,7 @@ public sealed class StateReader permits StateWriter {
         keys.journalFrom(info.slot(), info.run(), branch, from),
         (key, value) -> {
           long last = KeyLayout.journalPosition(key);
-          entries.addAll(Stored.journal(last, value, from, to, limit - entries.size()));
+          entries.addAll(RecordCodec.decodeJournalEntries(last, value, from, to, limit - entries.size()));
           bytes[0] += value.length;
           return last + 1 < to && entries.size() < limit && bytes[0] < MAX_READ_BYTES;
         });
@@ -370,7 +370,7 @@ public sealed class StateReader permits StateWriter {
     // Try a point read first: the position is usually the last of its record, and a scan must seek in every table.
     byte[] record = get(keys.journal(info.slot(), info.run(), branch, position));
     List<JournalEntry> entries =
-        record == null ? journal(info, branch, position, position + 1, 1) : Stored.journal(position, record, position, position + 1, 1);
+        record == null ? journal(info, branch, position, position + 1, 1) : RecordCodec.decodeJournalEntries(position, record, position, position + 1, 1);
     return entries.isEmpty() ? null : entries.getFirst().outcome();
   }
 
@@ -384,7 +384,7 @@ public sealed class StateReader permits StateWriter {
         journal.to(),
         (key, value) -> {
           long last = KeyLayout.journalPosition(key);
-          List<JournalEntry> record = Stored.journal(last, value, 0, to, Integer.MAX_VALUE);
+          List<JournalEntry> record = RecordCodec.decodeJournalEntries(last, value, 0, to, Integer.MAX_VALUE);
           for (JournalEntry entry : record.reversed()) {
             if (entries.size() < limit) {
               entries.addFirst(entry);
@@ -401,16 +401,16 @@ public sealed class StateReader permits StateWriter {
    *
    * @param next the cursor of the next page, or empty on the last page; must not be modified
    */
-  public record JournalPage(List<Filled> entries, byte[] next) {
+  public record JournalPage(List<BranchEntry> entries, byte[] next) {
     /** A journal entry and the branch it belongs to. */
-    public record Filled(BranchPath branch, JournalEntry entry) {}
+    public record BranchEntry(BranchPath branch, JournalEntry entry) {}
 
     /**
      * Returns the cursor just after the last entry, or an empty array on the last page. Unlike {@code next}, it does
      * not skip entries that are appended to that entry's branch later.
      */
-    public byte[] after() {
-      return next.length == 0 ? next : KeyLayout.journalPlace(entries.getLast().branch(), entries.getLast().entry().position() + 1);
+    public byte[] cursorAfterLastEntry() {
+      return next.length == 0 ? next : KeyLayout.journalCursor(entries.getLast().branch(), entries.getLast().entry().position() + 1);
     }
   }
 
@@ -418,26 +418,26 @@ public sealed class StateReader permits StateWriter {
    * Returns up to {@code limit} entries of all branches, branch by branch. Stops after about {@value #MAX_READ_BYTES}
    * bytes.
    *
-   * @param place the cursor from a previous page, or empty for the first page
+   * @param cursor the cursor from a previous page, or empty for the first page
    */
-  public JournalPage journalPage(RunInfo info, byte[] place, int limit) {
-    List<JournalPage.Filled> entries = new ArrayList<>();
+  public JournalPage journalPage(RunInfo info, byte[] cursor, int limit) {
+    List<JournalPage.BranchEntry> entries = new ArrayList<>();
     byte[][] next = {new byte[0]};
     long[] bytes = {0};
     scan(
-        keys.journalFrom(info.slot(), info.run(), place),
+        keys.journalFrom(info.slot(), info.run(), cursor),
         (key, value) -> {
           BranchPath branch = KeyLayout.journalBranch(key);
           long last = KeyLayout.journalPosition(key);
           // The cursor may point into the middle of a record, or past the last record of its branch.
-          long from = entries.isEmpty() && KeyLayout.isPlaceIn(place, branch) ? KeyLayout.journalPosition(place) : 0;
-          for (JournalEntry entry : Stored.journal(last, value, from, last + 1, Integer.MAX_VALUE)) {
+          long from = entries.isEmpty() && KeyLayout.isCursorIn(cursor, branch) ? KeyLayout.journalPosition(cursor) : 0;
+          for (JournalEntry entry : RecordCodec.decodeJournalEntries(last, value, from, last + 1, Integer.MAX_VALUE)) {
             if (entries.size() == limit || bytes[0] >= MAX_READ_BYTES) {
-              next[0] = KeyLayout.journalPlace(branch, entry.position());
+              next[0] = KeyLayout.journalCursor(branch, entry.position());
               return false;
             }
-            entries.add(new JournalPage.Filled(branch, entry));
-            bytes[0] += entry.bytes();
+            entries.add(new JournalPage.BranchEntry(branch, entry));
+            bytes[0] += entry.sizeBytes();
           }
           return true;
         });
@@ -458,15 +458,15 @@ public sealed class StateReader permits StateWriter {
   /** The variables of a run, in the order of their first assignment, as JSON. */
   public Map<String, byte[]> variables(RunInfo info) {
     Map<String, WorkflowProto.VariableRef> found = new LinkedHashMap<>();
-    each(
+    forEach(
         keys.variables(info.slot(), info.run()),
-        (key, value) -> found.put(KeyLayout.name(key), Stored.variable(value)));
+        (key, value) -> found.put(KeyLayout.name(key), RecordCodec.decodeVariable(value)));
     Map<String, byte[]> variables = new LinkedHashMap<>();
     found.entrySet().stream()
         .sorted(Comparator.comparingLong(variable -> variable.getValue().getFirst()))
         .forEach(
             variable -> {
-              byte[] json = assigned(info, variable.getValue());
+              byte[] json = assignedValue(info, variable.getValue());
               if (json != null) {
                 variables.put(variable.getKey(), json);
               }
@@ -477,11 +477,11 @@ public sealed class StateReader permits StateWriter {
   /** The value of one variable as JSON, null if it was never assigned. */
   public byte @Nullable [] variable(RunInfo info, String name) {
     byte[] stored = get(keys.variable(info.slot(), info.run(), name));
-    return stored == null ? null : assigned(info, Stored.variable(stored));
+    return stored == null ? null : assignedValue(info, RecordCodec.decodeVariable(stored));
   }
 
-  private byte @Nullable [] assigned(RunInfo info, WorkflowProto.VariableRef variable) {
-    return outcome(info, Stored.branch(variable.getBranch()), variable.getLast()) instanceof Outcome.Assigned assigned
+  private byte @Nullable [] assignedValue(RunInfo info, WorkflowProto.VariableRef variable) {
+    return outcome(info, RecordCodec.branch(variable.getBranch()), variable.getLast()) instanceof Outcome.Assigned assigned
             && assigned.result() instanceof Result.Value value
         ? value.json()
         : null;
@@ -491,11 +491,11 @@ public sealed class StateReader permits StateWriter {
    * Returns the first signal in a run's inbox that matches {@code wanted} and has a sequence number from {@code from}
    * to {@code last} (inclusive), or null if there is none.
    */
-  public @Nullable InboxEntry signal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
-    if (last - from < READS_FOR_A_WALK) {
+  public @Nullable InboxEntry findSignal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
+    if (last - from < POINT_READS_PER_SCAN) {
       for (long sequence = from; sequence <= last; sequence++) {
         byte[] stored = get(keys.inbox(info.slot(), info.run(), sequence));
-        InboxEntry entry = stored == null ? null : Stored.inbox(sequence, stored);
+        InboxEntry entry = stored == null ? null : RecordCodec.decodeInbox(sequence, stored);
         if (entry != null && wanted.test(entry)) {
           return entry;
         }
@@ -506,7 +506,7 @@ public sealed class StateReader permits StateWriter {
     scan(
         keys.inbox(info.slot(), info.run(), from, last),
         (key, value) -> {
-          InboxEntry entry = Stored.inbox(KeyLayout.inboxSequence(key), value);
+          InboxEntry entry = RecordCodec.decodeInbox(KeyLayout.inboxSequence(key), value);
           if (wanted.test(entry)) {
             found[0] = entry;
           }
@@ -522,7 +522,7 @@ public sealed class StateReader permits StateWriter {
     scan(
         keys.inbox(info.slot(), info.run()),
         (key, value) -> {
-          names.add(Stored.inbox(KeyLayout.inboxSequence(key), value).name());
+          names.add(RecordCodec.decodeInbox(KeyLayout.inboxSequence(key), value).name());
           bytes[0] += value.length;
           return names.size() < limit && bytes[0] < MAX_READ_BYTES;
         });
@@ -532,9 +532,9 @@ public sealed class StateReader permits StateWriter {
   /** Returns the signals that a run has not received yet, in order. */
   public List<InboxEntry> inbox(RunInfo info) {
     List<InboxEntry> waiting = new ArrayList<>();
-    each(
+    forEach(
         keys.inbox(info.slot(), info.run()),
-        (key, value) -> waiting.add(Stored.inbox(KeyLayout.inboxSequence(key), value)));
+        (key, value) -> waiting.add(RecordCodec.decodeInbox(KeyLayout.inboxSequence(key), value)));
     return waiting;
   }
 
@@ -542,35 +542,35 @@ public sealed class StateReader permits StateWriter {
    * The recorded state of a request to a run.
    *
    * @param known whether the request was applied
-   * @param answer the result of an update, or null while there is none
-   * @param print the request's fingerprint, or {@link RequestPrint#UNKNOWN} if none was recorded
+   * @param result the result of an update, or null while there is none
+   * @param fingerprint the request's fingerprint, or {@link RequestFingerprint#UNKNOWN} if none was recorded
    */
-  public record Request(boolean known, @Nullable Result answer, int print) {}
+  public record RequestState(boolean known, @Nullable Result result, int fingerprint) {}
 
   /** Looks up a request that was sent to this run or to the run that it continues. */
-  public Request request(RunInfo info, String requestId) {
-    Stored.Request found = request(info.slot(), info.run(), requestId);
-    if (found == null && info.origin().previous() != RunInfo.Origin.NOBODY) {
+  public RequestState request(RunInfo info, String requestId) {
+    RecordCodec.RequestRecord found = request(info.slot(), info.run(), requestId);
+    if (found == null && info.origin().previous() != RunInfo.Origin.NO_RUN) {
       found = request(info.slot(), info.origin().previous(), requestId);
     }
-    if (found != null && found.run() != Stored.Request.HERE) {
-      Stored.Request held = request(info.slot(), found.run(), requestId);
+    if (found != null && found.run() != RecordCodec.RequestRecord.THIS_RUN) {
+      RecordCodec.RequestRecord held = request(info.slot(), found.run(), requestId);
       found = held == null ? found : held;
     }
-    return new Request(found != null, found == null ? null : found.answer(), found == null ? RequestPrint.UNKNOWN : found.print());
+    return new RequestState(found != null, found == null ? null : found.answer(), found == null ? RequestFingerprint.UNKNOWN : found.fingerprint());
   }
 
   /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */
   public List<RunAction> actions(RunInfo info, int limit) {
     // A run can store any number of requests, so keep only the newest in memory.
     PriorityQueue<RunAction> newest = new PriorityQueue<>(Comparator.comparing(RunAction::at));
-    each(
+    forEach(
         keys.requests(info.slot(), info.run()),
         (key, value) -> {
-          Stored.Request request = Stored.request(value);
-          Stored.Deed deed = request.deed();
+          RecordCodec.RequestRecord request = RecordCodec.request(value);
+          RecordCodec.AuditEntry deed = request.audit();
           if (deed != null) {
-            newest.add(new RunAction(Instant.ofEpochMilli(request.appliedMs()), deed.kind(), deed.about(), deed.by()));
+            newest.add(new RunAction(Instant.ofEpochMilli(request.appliedMs()), deed.kind(), deed.subject(), deed.requester()));
             if (newest.size() > limit) {
               newest.remove();
             }
@@ -579,15 +579,15 @@ public sealed class StateReader permits StateWriter {
     return newest.stream().sorted(Comparator.comparing(RunAction::at)).toList();
   }
 
-  public final Stored.@Nullable Request request(int slot, long run, String requestId) {
+  public final RecordCodec.@Nullable RequestRecord request(int slot, long run, String requestId) {
     byte[] stored = get(keys.request(slot, run, requestId));
-    return stored == null ? null : Stored.request(stored);
+    return stored == null ? null : RecordCodec.request(stored);
   }
 
   /** Returns the progress last reported by any side effect of a branch, as JSON, or null if none was reported. */
   public byte @Nullable [] progress(RunInfo info, BranchPath branch) {
     byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
-    return stored == null ? null : Stored.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
+    return stored == null ? null : RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
   }
 
   /**
@@ -599,16 +599,16 @@ public sealed class StateReader permits StateWriter {
     if (stored == null) {
       return null;
     }
-    WorkflowProto.ProgressRecord record = Stored.parse(WorkflowProto.ProgressRecord.parser(), stored);
+    WorkflowProto.ProgressRecord record = RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored);
     return record.getFirst() == first ? record.getValue().toByteArray() : null;
   }
 
   /** Returns the divergences reported for a run, ordered by node name. */
   public List<RunDivergence> divergences(RunInfo info) {
     List<RunDivergence> found = new ArrayList<>();
-    each(
+    forEach(
         keys.divergences(info.slot(), info.run()),
-        (key, value) -> found.add(WireCodec.decode(Stored.parse(WorkflowProto.Divergence.parser(), value))));
+        (key, value) -> found.add(WireCodec.decode(RecordCodec.parse(WorkflowProto.Divergence.parser(), value))));
     return found;
   }
 
@@ -622,40 +622,40 @@ public sealed class StateReader permits StateWriter {
   /** The nodes' names and addresses. */
   public Roster roster() {
     byte[] stored = get(keys.roster());
-    return stored == null ? Roster.NONE : Roster.decode(Stored.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
+    return stored == null ? Roster.NONE : Roster.decode(RecordCodec.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
   }
 
   /** Returns the owner table, which assigns slots to processes. */
   public OwnerTable owners() {
     byte[] stored = get(keys.owners());
-    return stored == null ? OwnerTable.NONE : OwnerTable.decode(Stored.parse(WorkflowProto.Owners.parser(), stored));
+    return stored == null ? OwnerTable.NONE : OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), stored));
   }
 
   /** Returns the workflow types that each node has announced, ordered by node ID. */
   public List<Command.NodeTypes> nodes() {
     List<Command.NodeTypes> nodes = new ArrayList<>();
-    each(keys.nodes(), (key, value) -> nodes.add(Stored.node(Stored.parse(WorkflowProto.Announce.parser(), value))));
+    forEach(keys.nodes(), (key, value) -> nodes.add(RecordCodec.node(RecordCodec.parse(WorkflowProto.Announce.parser(), value))));
     return nodes;
   }
 
   /** Returns a schedule, or null if it does not exist. */
   public @Nullable Schedule schedule(String id) {
     byte[] stored = get(keys.schedule(id));
-    return stored == null ? null : Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), stored));
+    return stored == null ? null : Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), stored));
   }
 
   /** Returns all schedules, ordered by ID. */
   public List<Schedule> schedules() {
     List<Schedule> schedules = new ArrayList<>();
-    schedules(schedules::add);
+    forEachSchedule(schedules::add);
     return schedules;
   }
 
   /** Visits all schedules in ID order. Their inputs may be large, so they are not collected in memory. */
-  public void schedules(Consumer<Schedule> each) {
-    each(
+  public void forEachSchedule(Consumer<Schedule> each) {
+    forEach(
         keys.schedules(),
-        (key, value) -> each.accept(Schedule.decode(Stored.parse(WorkflowProto.Schedule.parser(), value))));
+        (key, value) -> each.accept(Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), value))));
   }
 
   /**
@@ -664,14 +664,14 @@ public sealed class StateReader permits StateWriter {
    */
   public List<QueueDescription> queues(long nowMs) {
     List<QueueDescription> queues = new ArrayList<>();
-    queues(queue -> queues.add(described(queue, List.of(), List.of(), nowMs)));
+    queues(queue -> queues.add(describe(queue, List.of(), List.of(), nowMs)));
     return queues;
   }
 
   /** Returns how long a queue retains the permit of an interrupted side effect, or 0 if the queue does not exist. */
-  public long placesKeptMs(String name) {
+  public long permitRetentionMs(String name) {
     byte[] stored = get(keys.queue(name));
-    return stored == null ? 0 : QueueCodec.decode(Stored.parse(WorkflowProto.Queue.parser(), stored).getLimits()).keptFor().toMillis();
+    return stored == null ? 0 : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits()).keptFor().toMillis();
   }
 
   /** Whether there is a queue of this name. */
@@ -687,21 +687,21 @@ public sealed class StateReader permits StateWriter {
     }
     List<QueuePlace> places = new ArrayList<>();
     scan(
-        keys.ofQueue(name).places(),
+        keys.queueKeys(name).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place = Stored.parse(WorkflowProto.QueuePlace.parser(), value);
+          WorkflowProto.QueuePlace place = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
           RunInfo run = info(place.getRun().getSlot(), place.getRun().getRun());
           if (run != null) {
             places.add(new QueuePlace(run.workflowId(), run.run(), place.getEffect(), place.getKey(), Instant.ofEpochMilli(place.getSinceMs())));
           }
           return places.size() < QueueDescription.MAX_PLACES;
         });
-    WorkflowProto.Queue queue = Stored.parse(WorkflowProto.Queue.parser(), stored);
-    return described(queue, places, waits(queue, QueueDescription.MAX_PLACES), nowMs);
+    WorkflowProto.Queue queue = RecordCodec.parse(WorkflowProto.Queue.parser(), stored);
+    return describe(queue, places, firstWaiters(queue, QueueDescription.MAX_PLACES), nowMs);
   }
 
-  private QueueDescription described(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
-    List<QueueWait> first = waits.isEmpty() ? waits(queue, 1) : waits;
+  private QueueDescription describe(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
+    List<QueueWait> first = waits.isEmpty() ? firstWaiters(queue, 1) : waits;
     return new QueueDescription(
         queue.getName(),
         QueueCodec.decode(queue.getLimits()),
@@ -719,21 +719,21 @@ public sealed class StateReader permits StateWriter {
   }
 
   /** Returns the first waiters of a queue, in arrival order. */
-  private List<QueueWait> waits(WorkflowProto.Queue queue, int most) {
+  private List<QueueWait> firstWaiters(WorkflowProto.Queue queue, int limit) {
     List<QueueWait> waits = new ArrayList<>();
     scan(
-        keys.ofQueue(queue.getName()).tickets(queue.getFirstTicket()),
+        keys.queueKeys(queue.getName()).tickets(queue.getFirstTicket()),
         (key, ref) -> {
-          QueueWait wait = QueueKeys.isRun(ref) ? runThatWaits(ref) : effectThatWaits(ref);
+          QueueWait wait = QueueKeys.isRun(ref) ? describeWaitingRun(ref) : describeWaitingEffect(ref);
           if (wait != null) {
             waits.add(wait);
           }
-          return waits.size() < most;
+          return waits.size() < limit;
         });
     return waits;
   }
 
-  private @Nullable QueueWait runThatWaits(byte[] ref) {
+  private @Nullable QueueWait describeWaitingRun(byte[] ref) {
     ByteBuffer in = ByteBuffer.wrap(ref);
     long number = in.getLong();
     RunInfo run = info(in.getShort(), number);
@@ -745,13 +745,13 @@ public sealed class StateReader permits StateWriter {
     return new QueueWait(run.workflowId(), number, "", entry.key(), entry.priority(), Instant.ofEpochMilli(run.startedMs()));
   }
 
-  private @Nullable QueueWait effectThatWaits(byte[] ref) {
+  private @Nullable QueueWait describeWaitingEffect(byte[] ref) {
     ByteBuffer in = ByteBuffer.wrap(ref);
-    byte[] stored = get(keys.placeAsked(new Holder(in.getLong(), in.getLong()), in.getLong()));
+    byte[] stored = get(keys.permitRequest(new Holder(in.getLong(), in.getLong()), in.getLong()));
     if (stored == null) {
       return null;
     }
-    WorkflowProto.AskedPlace asked = Stored.parse(WorkflowProto.AskedPlace.parser(), stored);
+    WorkflowProto.AskedPlace asked = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored);
     RunInfo run = info(asked.getRun().getSlot(), asked.getRun().getRun());
     QueueEntry entry = QueueCodec.decode(asked.getEntry());
     return run == null
@@ -764,7 +764,7 @@ public sealed class StateReader permits StateWriter {
    * Returns, by queue name, when each queue can next dispatch without any other event. Omits queues that have no such
    * time.
    */
-  public Map<String, Long> queuesDue() {
+  public Map<String, Long> queueDueTimes() {
     Map<String, Long> due = new LinkedHashMap<>();
     queues(
         queue -> {
@@ -776,39 +776,39 @@ public sealed class StateReader permits StateWriter {
   }
 
   /** Returns the processes that hold or wait for side effect permits. */
-  public List<Applied.HolderSeen> placeHolders() {
-    List<Applied.HolderSeen> holders = new ArrayList<>();
-    each(
-        keys.placeHolders(),
+  public List<Applied.HolderHeartbeat> permitHolders() {
+    List<Applied.HolderHeartbeat> holders = new ArrayList<>();
+    forEach(
+        keys.permitHolders(),
         (key, value) -> {
-          WorkflowProto.PlaceHolder held = Stored.parse(WorkflowProto.PlaceHolder.parser(), value);
+          WorkflowProto.PlaceHolder held = RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
           long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : LiveQueue.NEVER;
-          holders.add(Applied.HolderSeen.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
+          holders.add(Applied.HolderHeartbeat.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
         });
     return holders;
   }
 
   /** Returns a process's permit requests by number. {@code given} is false for those that are still waiting. */
-  public Map<Long, Applied.PlaceGiven> placesAskedBy(Holder holder) {
-    Map<Long, Applied.PlaceGiven> asked = new LinkedHashMap<>();
-    each(
-        keys.placesAskedBy(holder),
+  public Map<Long, Applied.PermitDecision> permitsRequestedBy(Holder holder) {
+    Map<Long, Applied.PermitDecision> asked = new LinkedHashMap<>();
+    forEach(
+        keys.permitRequests(holder),
         (key, value) -> {
-          EffectPlace place = EffectPlace.decodeQuestion(holder, QueueKeys.number(key), value);
-          asked.put(place.number, new Applied.PlaceGiven(holder, place.number, place.given, Lending.NOT, place.heardFromMs));
+          EffectPermit place = EffectPermit.decodeRequest(holder, QueueKeys.trailingNumber(key), value);
+          asked.put(place.number, new Applied.PermitDecision(holder, place.number, place.granted, PermitReuse.NONE, place.minHeartbeatMs));
         });
     return asked;
   }
 
   /** Visits all queues in name order. */
   public final void queues(Consumer<WorkflowProto.Queue> each) {
-    each(keys.queues(), (key, value) -> each.accept(Stored.parse(WorkflowProto.Queue.parser(), value)));
+    forEach(keys.queues(), (key, value) -> each.accept(RecordCodec.parse(WorkflowProto.Queue.parser(), value)));
   }
 
   /** Whether a run is waiting in a queue. */
-  public final boolean waits(RunInfo info) {
+  public final boolean isQueued(RunInfo info) {
     RunInfo.Queued place = info.origin().queued();
-    byte[] waiting = place == null ? null : get(keys.ofQueue(place.entry().queue()).ticket(place.ticket()));
+    byte[] waiting = place == null ? null : get(keys.queueKeys(place.entry().queue()).ticket(place.ticket()));
     return waiting != null && QueueKeys.isRun(waiting) && ByteBuffer.wrap(waiting).getLong() == info.run();
   }
 }

@@ -5,7 +5,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.apply.Applier.Meta;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -14,7 +14,7 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.store.WrittenKeys.Written;
+import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.nio.ByteBuffer;
@@ -43,16 +43,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateWriter extends StateReader {
   /** The approximate memory limit for cached open runs between batches. */
-  private static final long MAX_BYTES = 32 << 20;
+  private static final long MAX_CACHED_BYTES = 32 << 20;
 
   /** A batch is full when it has changed this many keys, runs and pages. */
-  private static final int MUCH = 1_024;
+  private static final int MAX_BATCH_CHANGES = 1_024;
 
   /**
    * A batch is also full at this many value bytes. A small command can write large values: a scheduled run copies its
    * schedule's input.
    */
-  private static final long MUCH_BYTES = 1 << 20;
+  private static final long MAX_BATCH_BYTES = 1 << 20;
 
   public final StateStore.Batch batch;
 
@@ -61,19 +61,19 @@ public final class StateWriter extends StateReader {
   /**
    * The batch's puts and deletes. Each key is written once, at the end, because some keys change with every command.
    */
-  private final WrittenKeys written = new WrittenKeys();
+  private final WriteBuffer written = new WriteBuffer();
 
   /** The batch's changes to records that are stored on shared pages. */
-  private final OpenPages pages;
+  private final RecordPageCache pages;
 
   /** Buffers with records that have not been put on their pages yet. */
-  private final List<Unsettled> young = new ArrayList<>();
+  private final List<RecordBuffer> unflushed = new ArrayList<>();
 
   /**
    * The ranges that the batch has deleted, from start key to end key. They do not overlap and are not written to
    * again.
    */
-  private final NavigableMap<byte[], byte[]> deleted = new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<byte[], byte[]> deletedRanges = new TreeMap<>(Arrays::compareUnsigned);
 
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
@@ -90,21 +90,21 @@ public final class StateWriter extends StateReader {
   private List<OpenRun> revised = new ArrayList<>();
 
   /** Scheduled runs that the current command has finished. */
-  private List<RunInfo> endedOfSchedules = new ArrayList<>();
+  private List<RunInfo> endedScheduledRuns = new ArrayList<>();
 
   /** Runs started through a queue that the current command has finished. */
-  private List<EndOfQueued> endedOfQueues = new ArrayList<>();
+  private List<EndedQueuedRun> endedQueuedRuns = new ArrayList<>();
 
-  /** The numbers of the {@code KeptTurns} entries of runs that the current command has finished or cancelled. */
-  public final Deque<Long> turnsGivenUp = new ArrayDeque<>();
+  /** The numbers of the {@code ParkedWaiters} entries of runs that the current command has finished or cancelled. */
+  public final Deque<Long> abandonedWaiters = new ArrayDeque<>();
 
   /**
    * A finished run that was started through a queue.
    *
-   * @param waited whether it was still waiting in the queue
-   * @param goesOn whether it continued as a new run
+   * @param wasQueued whether it was still waiting in the queue
+   * @param continuedAsNew whether it continued as a new run
    */
-  public record EndOfQueued(RunInfo run, boolean waited, boolean goesOn) {}
+  public record EndedQueuedRun(RunInfo run, boolean wasQueued, boolean continuedAsNew) {}
 
   /** The events that the batch has produced so far, in log order. */
   public List<Applied> events = new ArrayList<>();
@@ -120,20 +120,20 @@ public final class StateWriter extends StateReader {
     super(keys, store, ids);
     this.ids = ids;
     batch = store.newBatch();
-    pages = new OpenPages(store);
+    pages = new RecordPageCache(store);
   }
 
   /** Reloads the in-memory state from the store and clears the caches. */
   public void load() {
     byte[] stored = store.get(keys.meta());
-    meta = stored == null ? Meta.EMPTY : Stored.meta(stored);
+    meta = stored == null ? Meta.EMPTY : RecordCodec.meta(stored);
     owners = owners();
     if (meta.nextRun() == Meta.EMPTY.nextRun()) {
-      ids.empty();
+      ids.markStoreEmpty();
     }
-    written.forget();
-    young.clear();
-    pages.forget();
+    written.clearCache();
+    unflushed.clear();
+    pages.clear();
     cached.clear();
     cachedBytes = 0;
   }
@@ -145,12 +145,12 @@ public final class StateWriter extends StateReader {
     if (KeyLayout.isPaged(key)) {
       return pages.get(key);
     }
-    Written last = written.getOrKept(key);
+    Write last = written.getOrCached(key);
     return last != null ? last.value() : isDeleted(key) ? null : super.get(key);
   }
 
   private boolean isDeleted(byte[] key) {
-    Map.Entry<byte[], byte[]> range = deleted.floorEntry(key);
+    Map.Entry<byte[], byte[]> range = deletedRanges.floorEntry(key);
     return range != null && Arrays.compareUnsigned(key, range.getValue()) < 0;
   }
 
@@ -160,7 +160,7 @@ public final class StateWriter extends StateReader {
   @Override
   public void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
-      settle();
+      flushRecords();
       pages.scan(range, visitor);
       return;
     }
@@ -168,7 +168,7 @@ public final class StateWriter extends StateReader {
     super.scan(
         range,
         (key, value) -> more[0] = written.get(key) != null || isDeleted(key) || visitor.visit(key, value));
-    for (Map.Entry<byte[], Written> put : written.in(range).entrySet()) {
+    for (Map.Entry<byte[], Write> put : written.inRange(range).entrySet()) {
       byte[] value = put.getValue().value();
       if (more[0] && value != null) {
         more[0] = visitor.visit(put.getKey(), value);
@@ -180,7 +180,7 @@ public final class StateWriter extends StateReader {
     if (KeyLayout.isPaged(key)) {
       pages.set(key, value);
     } else {
-      written.put(key, new Written(value, false));
+      written.put(key, new Write(value, false));
     }
   }
 
@@ -189,7 +189,7 @@ public final class StateWriter extends StateReader {
    * that the batch had already deleted, which happens because a recreated queue reuses its predecessor's keys.
    */
   public void putNew(byte[] key, byte[] value) {
-    if (KeyLayout.isPaged(key) || written.put(key, new Written(value, true)) != null) {
+    if (KeyLayout.isPaged(key) || written.put(key, new Write(value, true)) != null) {
       put(key, value);
     }
   }
@@ -198,32 +198,32 @@ public final class StateWriter extends StateReader {
    * Declares that the {@code RecordPage} of this key is new or was deleted entirely, which saves reading it from the
    * store.
    */
-  public void beginsPage(byte[] key) {
-    pages.begins(key);
+  public void markPageEmpty(byte[] key) {
+    pages.markPageEmpty(key);
   }
 
   /** A buffer that keeps records as objects and defers their serialization. */
-  public interface Unsettled {
+  public interface RecordBuffer {
     /** Serializes the buffered records onto their pages. */
-    void settle(StateWriter writer);
+    void flush(StateWriter writer);
   }
 
   /** Registers a buffer to be flushed once, before pages are next scanned or written. */
-  public void pagesLack(Unsettled records) {
-    young.add(records);
+  public void registerUnflushed(RecordBuffer records) {
+    unflushed.add(records);
   }
 
-  private void settle() {
-    young.forEach(records -> records.settle(this));
-    young.clear();
+  private void flushRecords() {
+    unflushed.forEach(records -> records.flush(this));
+    unflushed.clear();
   }
 
   /**
    * Caches the value just put, because a later batch is likely to read it. Must not be used for paged keys, or for a
    * run's keys, which are deleted by range.
    */
-  public void keep(byte[] key) {
-    written.keep(key);
+  public void retainInCache(byte[] key) {
+    written.retainInCache(key);
   }
 
   public void delete(byte[] key) {
@@ -231,11 +231,11 @@ public final class StateWriter extends StateReader {
       pages.set(key, null);
       return;
     }
-    Written last = written.get(key);
+    Write last = written.get(key);
     if (last != null && last.isNew()) {
       written.remove(key);
     } else {
-      written.put(key, new Written(null, false));
+      written.put(key, new Write(null, false));
     }
   }
 
@@ -255,19 +255,19 @@ public final class StateWriter extends StateReader {
       }
     }
     written.removeAll(range);
-    deleted.put(range.from(), range.to());
+    deletedRanges.put(range.from(), range.to());
     batch.deleteRange(range.from(), range.to());
   }
 
   /** Whether the batch should be written now, to bound its memory use and write latency. */
-  public boolean hasMuch() {
-    return written.size() + changed.size() + pages.changed() >= MUCH || written.bytes() >= MUCH_BYTES || cachedBytes > MAX_BYTES;
+  public boolean isBatchFull() {
+    return written.size() + changed.size() + pages.changedCount() >= MAX_BATCH_CHANGES || written.bytes() >= MAX_BATCH_BYTES || cachedBytes > MAX_CACHED_BYTES;
   }
 
   /** Writes the batch. */
   public void write() {
-    settle();
-    written.each(
+    flushRecords();
+    written.forEach(
         (key, last) -> {
           byte[] value = last.value();
           if (value == null) {
@@ -279,19 +279,19 @@ public final class StateWriter extends StateReader {
     pages.write(batch);
     for (OpenRun run : changed.values()) {
       run.write(keys, batch);
-      run.isUnwritten = false;
-      if (!run.ended()) {
+      run.isDirty = false;
+      if (!run.isEnded()) {
         run.info = run.info.withoutLargeInput();
-        cachedBytes += run.growth();
+        cachedBytes += run.updateSizeEstimate();
       }
     }
-    batch.put(keys.meta(), Stored.meta(meta));
+    batch.put(keys.meta(), RecordCodec.meta(meta));
     store.write(batch);
-    ids.written(keys, store);
+    ids.loadPendingSlots(keys, store);
     changed.clear();
     written.clear();
-    deleted.clear();
-    while (cachedBytes > MAX_BYTES && cached.size() > 1) {
+    deletedRanges.clear();
+    while (cachedBytes > MAX_CACHED_BYTES && cached.size() > 1) {
       uncache(cached.values().iterator().next());
     }
   }
@@ -312,9 +312,9 @@ public final class StateWriter extends StateReader {
   /**
    * Raises the group's format. Runs that start from now on use the new format.
    *
-   * @param id the cluster ID to adopt if the cluster has none yet
+   * @param clusterId the cluster ID to adopt if the cluster has none yet
    */
-  public void raise(int higher, String id) {
+  public void raiseFormat(int format, String clusterId) {
     if (meta.format() == Format.FIRST) {
       for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
         KeyLayout.Range timers = keys.timers(slot);
@@ -331,7 +331,7 @@ public final class StateWriter extends StateReader {
         }
       }
     }
-    meta = meta.raised(higher, id);
+    meta = meta.withFormat(format, clusterId);
   }
 
   /**
@@ -340,7 +340,7 @@ public final class StateWriter extends StateReader {
    * <p>The index is maintained only in the first format, to match release 0.1.0. It is never read, and it retains the
    * timers of runs that were terminated while waiting.
    */
-  public long timer(RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
+  public long updateTimer(RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
     boolean indexed = meta.format() == Format.FIRST;
     if (indexed && before.timerDeadlineMs() != BranchHead.NO_TIMER) {
       delete(keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
@@ -365,11 +365,11 @@ public final class StateWriter extends StateReader {
 
   /** Returns the run with its input. */
   public RunInfo withInput(RunInfo info) {
-    return info.hasInput() ? info : Stored.info(info.run(), present(keys.info(info.slot(), info.run())));
+    return info.hasInput() ? info : RecordCodec.decodeInfo(info.run(), getRequired(keys.info(info.slot(), info.run())));
   }
 
   /** Returns an open run, loading it into the cache, or null if it has finished or does not exist. */
-  public @Nullable OpenRun open(int slot, long run) {
+  public @Nullable OpenRun openRun(int slot, long run) {
     OpenRun known = cached.get(run);
     if (known != null) {
       return known.info.slot() == slot ? known : null;
@@ -379,62 +379,62 @@ public final class StateWriter extends StateReader {
       return null;
     }
     // Omit large inputs: a batch of small commands may load thousands of runs.
-    RunInfo info = Stored.info(run, present(keys.info(slot, run))).withoutLargeInput();
+    RunInfo info = RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
     if (head.checkpoints() == 0) {
       // The run has no variables or branches yet. Scanning for absent keys would cost more than the rest of this
       // method, and this case is common because many runs wait in queues.
       return cache(new OpenRun(info, head, Map.of(), Map.of()));
     }
     Map<String, Long> firstAssigned = new HashMap<>();
-    each(
+    forEach(
         keys.variables(slot, run),
-        (key, value) -> firstAssigned.put(KeyLayout.name(key), Stored.variable(value).getFirst()));
+        (key, value) -> firstAssigned.put(KeyLayout.name(key), RecordCodec.decodeVariable(value).getFirst()));
     Map<BranchPath, BranchHead> branches = new TreeMap<>();
-    each(keys.branches(slot, run), (key, value) -> branches.put(KeyLayout.branch(key), Stored.branchHead(value)));
+    forEach(keys.branches(slot, run), (key, value) -> branches.put(KeyLayout.branch(key), RecordCodec.decodeBranchHead(value)));
     return cache(new OpenRun(info, head, branches, firstAssigned));
   }
 
-  public @Nullable OpenRun open(RunInfo info) {
-    return open(info.slot(), info.run());
+  public @Nullable OpenRun openRun(RunInfo info) {
+    return openRun(info.slot(), info.run());
   }
 
   private OpenRun cache(OpenRun run) {
     cached.put(run.info.run(), run);
-    cachedBytes += run.growth();
+    cachedBytes += run.updateSizeEstimate();
     return run;
   }
 
   private void uncache(OpenRun run) {
     cached.remove(run.info.run());
-    cachedBytes -= run.bytes();
+    cachedBytes -= run.estimatedBytes();
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
-  public OpenRun begin(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
-    OpenRun run = create(workflowId, type, version, input, origin);
+  public OpenRun startRun(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+    OpenRun run = createRun(workflowId, type, version, input, origin);
     events.add(new Applied.Started(run.info, true, entryTerm));
     return run;
   }
 
   /** Creates a run without emitting its start event. */
-  public OpenRun create(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+  public OpenRun createRun(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
     int slot = KeyLayout.slot(workflowId);
     RunInfo info =
         new RunInfo(
             meta.nextRun(), slot, workflowId, type, version, input, clockMs(), origin, meta.format(),
             owners.slot(workflowId, type, version));
-    meta = meta.begun();
+    meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
-    changed(run);
+    markDirty(run);
     byte[] id = keys.id(workflowId);
-    put(id, numbers(info));
+    put(id, encodeIdRecord(info));
     ids.add(id, meta.openRuns() + meta.endedRuns());
-    put(keys.info(slot, info.run()), Stored.info(info));
-    if (origin.parent() != RunInfo.Origin.NOBODY) {
+    put(keys.info(slot, info.run()), RecordCodec.encodeInfo(info));
+    if (origin.parent() != RunInfo.Origin.NO_RUN) {
       put(keys.child(origin.parentSlot(), origin.parent(), info), new byte[0]);
       OpenRun parent = cached.get(origin.parent());
       if (parent != null) {
-        parent.childStarted();
+        parent.recordChildStart();
       }
     }
     return run;
@@ -444,23 +444,23 @@ public final class StateWriter extends StateReader {
    * Encodes the record of a workflow ID: its newest run and, from format 3, the first run of that
    * {@code continueAsNew} chain.
    */
-  private byte[] numbers(RunInfo newest) {
+  private byte[] encodeIdRecord(RunInfo newest) {
     if (meta.format() < Format.THIRD) {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
     }
     RunInfo.Origin origin = newest.origin();
-    boolean continued = origin.previous() != RunInfo.Origin.NOBODY && origin.previous() != origin.restartOf();
-    long first = continued ? first(newest.workflowId()) : newest.run();
+    boolean continued = origin.previous() != RunInfo.Origin.NO_RUN && origin.previous() != origin.restartOf();
+    long first = continued ? firstRunOfChain(newest.workflowId()) : newest.run();
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(newest.run()).putLong(first).array();
   }
 
-  private void changed(OpenRun run) {
+  private void markDirty(OpenRun run) {
     if (!run.isRevised) {
       run.isRevised = true;
       revised.add(run);
     }
-    if (!run.isUnwritten) {
-      run.isUnwritten = true;
+    if (!run.isDirty) {
+      run.isDirty = true;
       changed.put(run.info.run(), run);
     }
   }
@@ -474,61 +474,61 @@ public final class StateWriter extends StateReader {
   }
 
   /** Records a change to the run. The new revision invalidates decisions that were based on the old one. */
-  public void change(OpenRun run) {
-    run.touched();
-    changed(run);
+  public void recordChange(OpenRun run) {
+    run.recordChange();
+    markDirty(run);
   }
 
   /** Records a change that the run must react to, and wakes it unless it is waiting in a queue. */
-  public void touch(OpenRun run) {
-    change(run);
-    if (run.asleep() && !waits(run)) {
+  public void recordChangeAndWake(OpenRun run) {
+    recordChange(run);
+    if (run.isAsleep() && !isQueued(run)) {
       wake(run);
     }
   }
 
   private void wake(OpenRun run) {
     run.wake();
-    meta = meta.more(0, 0, -1);
+    meta = meta.plusRuns(0, 0, -1);
     events.add(new Applied.Woken(run.info, run.head()));
   }
 
   /** Whether a run is waiting in a queue. It is then asleep, and only being dispatched wakes it. */
-  public boolean waits(OpenRun run) {
-    return run.asleep() && waits(run.info);
+  public boolean isQueued(OpenRun run) {
+    return run.isAsleep() && isQueued(run.info);
   }
 
   /** Wakes a queued run that has been granted its permit, and sets its deadline. */
-  public void begins(OpenRun run, long deadlineMs) {
+  public void wakeDispatched(OpenRun run, long deadlineMs) {
     if (deadlineMs != run.info.origin().deadlineMs()) {
       run.info = run.info.withDeadlineMs(deadlineMs);
-      put(keys.info(run.info.slot(), run.info.run()), Stored.info(withInput(run.info).withDeadlineMs(deadlineMs)));
+      put(keys.info(run.info.slot(), run.info.run()), RecordCodec.encodeInfo(withInput(run.info).withDeadlineMs(deadlineMs)));
     }
-    change(run);
+    recordChange(run);
     wake(run);
   }
 
   /** Records that a step was applied to a run, which must be awake. */
-  public void step(OpenRun run) {
-    run.stepped();
-    changed(run);
+  public void recordStep(OpenRun run) {
+    run.recordStep();
+    markDirty(run);
   }
 
   /** Puts a run to sleep until {@code wakeMs}. */
-  public void rest(OpenRun run, long wakeMs, List<RunActivity> activities) {
+  public void putToSleep(OpenRun run, long wakeMs, List<RunActivity> activities) {
     RunInfo info = run.info;
-    if (!run.asleep()) {
-      meta = meta.more(0, 0, 1);
+    if (!run.isAsleep()) {
+      meta = meta.plusRuns(0, 0, 1);
     }
-    run.rest(wakeMs, activities);
-    changed(run);
-    events.add(new Applied.Rested(info, wakeMs));
+    run.sleep(wakeMs, activities);
+    markDirty(run);
+    events.add(new Applied.FellAsleep(info, wakeMs));
   }
 
   /** Abandons the queue positions of the run's parked side effects. The run must already be marked as changed. */
-  public void giveUpTurns(OpenRun run) {
-    turnsGivenUp.addAll(run.turns());
-    run.turns(List.of());
+  public void abandonParkedWaiters(OpenRun run) {
+    abandonedWaiters.addAll(run.parkedWaiters());
+    run.parkedWaiters(List.of());
   }
 
   /**
@@ -536,51 +536,51 @@ public final class StateWriter extends StateReader {
    *
    * @param release the release of the service whose code finished the run, or empty if workflow code did not finish it
    */
-  public void end(OpenRun run, RunStatus status, Result result, String release) {
+  public void endRun(OpenRun run, RunStatus status, Result result, String release) {
     RunInfo info = run.info;
-    boolean waited = waits(run);
-    if (run.asleep()) {
+    boolean waited = isQueued(run);
+    if (run.isAsleep()) {
       run.wake();
-      meta = meta.more(0, 0, -1);
+      meta = meta.plusRuns(0, 0, -1);
     }
-    giveUpTurns(run);
-    put(keys.head(info.slot(), info.run()), Stored.head(run.end(status, clockMs(), release)));
+    abandonParkedWaiters(run);
+    put(keys.head(info.slot(), info.run()), RecordCodec.head(run.end(status, clockMs(), release)));
     uncache(run);
-    meta = meta.more(-1, 1, 0);
-    run.leaveIndex(keys, batch);
+    meta = meta.plusRuns(-1, 1, 0);
+    run.removeFromIndex(keys, batch);
     batch.put(keys.ended(info.slot(), clockMs(), info.run()), new byte[0]);
     RunInfo.Origin origin = info.origin();
     events.add(new Applied.Ended(info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
     if (!origin.schedule().isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
-      endedOfSchedules.add(info);
+      endedScheduledRuns.add(info);
     }
     if (origin.queued() != null) {
-      endedOfQueues.add(new EndOfQueued(info, waited, status == RunStatus.CONTINUED_AS_NEW));
+      endedQueuedRuns.add(new EndedQueuedRun(info, waited, status == RunStatus.CONTINUED_AS_NEW));
     }
-    if (origin.parent() != RunInfo.Origin.NOBODY) {
+    if (origin.parent() != RunInfo.Origin.NO_RUN) {
       delete(keys.child(origin.parentSlot(), origin.parent(), info));
-      OpenRun parent = parent(origin);
+      OpenRun parent = openParent(origin);
       if (parent != null) {
-        touch(parent);
-        events.add(new Applied.ChildOver(parent.info, info.workflowId()));
+        recordChangeAndWake(parent);
+        events.add(new Applied.ChildEnded(parent.info, info.workflowId()));
       }
     }
   }
 
   /** Returns the scheduled runs that have finished since the previous call. */
-  public List<RunInfo> takeEndedOfSchedules() {
-    List<RunInfo> taken = endedOfSchedules;
+  public List<RunInfo> takeEndedScheduledRuns() {
+    List<RunInfo> taken = endedScheduledRuns;
     if (!taken.isEmpty()) {
-      endedOfSchedules = new ArrayList<>();
+      endedScheduledRuns = new ArrayList<>();
     }
     return taken;
   }
 
   /** Returns the runs started through a queue that have finished since the previous call. */
-  public List<EndOfQueued> takeEndedOfQueues() {
-    List<EndOfQueued> taken = endedOfQueues;
+  public List<EndedQueuedRun> takeEndedQueuedRuns() {
+    List<EndedQueuedRun> taken = endedQueuedRuns;
     if (!taken.isEmpty()) {
-      endedOfQueues = new ArrayList<>();
+      endedQueuedRuns = new ArrayList<>();
     }
     return taken;
   }
@@ -591,15 +591,15 @@ public final class StateWriter extends StateReader {
    *
    * @return the numbers of the deleted runs
    */
-  public List<Long> forget(Command.Forget f) {
+  public List<Long> deleteExpiredRuns(Command.RemoveFinished command) {
     List<Long> removed = new ArrayList<>();
-    for (Command.Ref ref : f.runs()) {
+    for (Command.RunRef ref : command.runs()) {
       RunHead head = headOrNull(ref.slot(), ref.run());
-      if (head == null || !head.status().ended() || head.endedMs() >= f.endedBeforeMs()) {
+      if (head == null || !head.status().ended() || head.endedMs() >= command.endedBeforeMs()) {
         continue;
       }
-      RunInfo info = Stored.info(ref.run(), present(keys.info(ref.slot(), ref.run())));
-      if (f.keepAwaited() && head.status() != RunStatus.CONTINUED_AS_NEW && mayBeAwaited(info) || hasFamily(info)) {
+      RunInfo info = RecordCodec.decodeInfo(ref.run(), getRequired(keys.info(ref.slot(), ref.run())));
+      if (command.keepAwaited() && head.status() != RunStatus.CONTINUED_AS_NEW && hasOpenParent(info) || hasInheritedChildren(info)) {
         continue;
       }
       if (isNewest(info)) {
@@ -612,7 +612,7 @@ public final class StateWriter extends StateReader {
       boolean unwritten = changed.remove(ref.run()) != null;
       batch.delete(keys.ended(ref.slot(), head.endedMs(), ref.run()));
       deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
-      meta = meta.more(0, -1, 0);
+      meta = meta.plusRuns(0, -1, 0);
     }
     return removed;
   }
@@ -621,27 +621,27 @@ public final class StateWriter extends StateReader {
    * Whether the newest run of the same ID has inherited this run's children, which find it through this run's number.
    * This holds even if the newest run has finished, because it may be restarted.
    */
-  public boolean hasFamily(RunInfo info) {
+  public boolean hasInheritedChildren(RunInfo info) {
     RunInfo newest = info(info.workflowId());
     return newest != null && newest.origin().family() == info.run();
   }
 
   /** Whether the run is a child whose parent is open. */
-  public boolean mayBeAwaited(RunInfo info) {
-    return parent(info.origin()) != null;
+  public boolean hasOpenParent(RunInfo info) {
+    return openParent(info.origin()) != null;
   }
 
   /** Returns the open run that started or inherited a child, or null if there is none. */
-  private @Nullable OpenRun parent(RunInfo.Origin child) {
-    if (child.parent() == RunInfo.Origin.NOBODY) {
+  private @Nullable OpenRun openParent(RunInfo.Origin child) {
+    if (child.parent() == RunInfo.Origin.NO_RUN) {
       return null;
     }
-    OpenRun parent = open(child.parentSlot(), child.parent());
+    OpenRun parent = openRun(child.parentSlot(), child.parent());
     RunInfo known = parent == null ? info(child.parentSlot(), child.parent()) : null;
     RunInfo newest = known == null ? null : info(known.workflowId());
-    if (newest == null || newest.family() != child.parent() && newest.origin().restartOf() == RunInfo.Origin.NOBODY) {
+    if (newest == null || newest.family() != child.parent() && newest.origin().restartOf() == RunInfo.Origin.NO_RUN) {
       return parent;
     }
-    return open(newest);
+    return openRun(newest);
   }
 }

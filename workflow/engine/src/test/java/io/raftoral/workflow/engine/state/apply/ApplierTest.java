@@ -81,7 +81,7 @@ class ApplierTest {
     return new Outcome.Assigned(variable, new Result.Value(json(json)));
   }
 
-  private static Applied.Reason rejection(List<Applied> events) {
+  private static Applied.RejectionReason rejection(List<Applied> events) {
     return ((Applied.Rejected) events.getFirst()).reason();
   }
 
@@ -90,8 +90,8 @@ class ApplierTest {
     RunInfo run = started("w");
 
     // The same node was elected again, and an old command has found its way into a new entry.
-    assertThat(rejection(apply(3, checkpoint(run, FIRST, 0, 1, assign("a", "1"))))).isEqualTo(Applied.Reason.FENCE);
-    assertThat(rejection(apply(3, intent(run, FIRST, 0, 1)))).isEqualTo(Applied.Reason.FENCE);
+    assertThat(rejection(apply(3, checkpoint(run, FIRST, 0, 1, assign("a", "1"))))).isEqualTo(Applied.RejectionReason.FENCE);
+    assertThat(rejection(apply(3, intent(run, FIRST, 0, 1)))).isEqualTo(Applied.RejectionReason.FENCE);
 
     assertThat(reader.head(run).main()).isEqualTo(BranchHead.EMPTY);
     assertThat(apply(3, checkpoint(run, new Author(3, 1), 0, 1, assign("a", "1"))).getFirst())
@@ -103,8 +103,8 @@ class ApplierTest {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "9"))))).isEqualTo(Applied.Reason.CHAIN);
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 3, assign("a", "9"))))).isEqualTo(Applied.Reason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 3, assign("a", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
     assertThat(reader.journal(run, BranchPath.MAIN, 1, 9, 9)).hasSize(1);
   }
 
@@ -114,8 +114,8 @@ class ApplierTest {
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
     // Its thread has computed position 1 itself, differently: base is still 0.
-    assertThat(rejection(apply(1, checkpoint(run, OTHER, 0, 2, assign("b", "9"))))).isEqualTo(Applied.Reason.CHAIN);
-    assertThat(rejection(apply(1, intent(run, OTHER, 0, 2)))).isEqualTo(Applied.Reason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, OTHER, 0, 2, assign("b", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, intent(run, OTHER, 0, 2)))).isEqualTo(Applied.RejectionReason.CHAIN);
     // This one has read position 1 from the journal.
     assertThat(apply(1, checkpoint(run, OTHER, 1, 2, assign("b", "2"))).getFirst())
         .isInstanceOf(Applied.Advanced.class);
@@ -129,8 +129,8 @@ class ApplierTest {
     RunInfo run = started("w");
     assertThat(apply(1, intent(run, FIRST, 0, 1)).getFirst()).isInstanceOf(Applied.IntentHeld.class);
 
-    assertThat(rejection(apply(1, intent(run, OTHER, 0, 1)))).isEqualTo(Applied.Reason.INTENT_HELD);
-    assertThat(rejection(apply(2, intent(run, new Author(2, 1), 0, 1)))).isEqualTo(Applied.Reason.INTENT_HELD);
+    assertThat(rejection(apply(1, intent(run, OTHER, 0, 1)))).isEqualTo(Applied.RejectionReason.INTENT_HELD);
+    assertThat(rejection(apply(2, intent(run, new Author(2, 1), 0, 1)))).isEqualTo(Applied.RejectionReason.INTENT_HELD);
     assertThat(reader.head(run).main().intent()).isEqualTo(FIRST);
 
     apply(2, checkpoint(run, new Author(2, 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
@@ -143,8 +143,8 @@ class ApplierTest {
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
 
     assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), end, assign("a", "2")))))
-        .isEqualTo(Applied.Reason.MALFORMED);
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1)))).isEqualTo(Applied.Reason.MALFORMED);
+        .isEqualTo(Applied.RejectionReason.MALFORMED);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1)))).isEqualTo(Applied.RejectionReason.MALFORMED);
     assertThat(reader.journal(run, BranchPath.MAIN, 1, 9, 9)).isEmpty();
   }
 
@@ -155,12 +155,12 @@ class ApplierTest {
 
     assertThat(events).hasSize(2).last().isInstanceOf(Applied.Ended.class);
     assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 2, assign("a", "1")))))
-        .isEqualTo(Applied.Reason.NOT_OPEN);
+        .isEqualTo(Applied.RejectionReason.NOT_OPEN);
     assertThat(reader.head(run).status()).isEqualTo(RunStatus.COMPLETED);
     assertThat(reader.result(run, reader.head(run))).isEqualTo(new Result.Value(json("7")));
     assertThat(applier.meta().openRuns()).isZero();
     assertThat(applier.meta().endedRuns()).isEqualTo(1);
-    assertThat(reader.awake()).isEmpty();
+    assertThat(reader.awakeRuns()).isEmpty();
   }
 
   @Test
@@ -222,7 +222,7 @@ class ApplierTest {
     Applier reopened = new Applier(keys, survived);
     assertThat(reopened.applied().index()).isEqualTo(3);
     assertThat(StateImage.digest(keys, survived).sha256()).isEqualTo(before).isNotEqualTo(after);
-    Map<RunInfo, RunHead> awake = new StateReader(keys, survived).awake();
+    Map<RunInfo, RunHead> awake = new StateReader(keys, survived).awakeRuns();
     assertThat(awake).containsOnlyKeys(run);
     assertThat(new StateReader(keys, survived).head(run).main())
         .isEqualTo(new BranchHead(2, FIRST, FIRST, BranchHead.NO_TIMER));
@@ -268,15 +268,15 @@ class ApplierTest {
     Applier restored = new Applier(keys, otherStore);
     Command start = new Command.Start(1, neighbour, "type", 1, json("1"));
     restored.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(start)))));
-    assertThat(restored.reader(otherStore).has("w")).isFalse();
+    assertThat(restored.reader(otherStore).hasWorkflow("w")).isFalse();
 
     StateImage.Staging staging = new StateImage.Staging(keys, otherStore, applier.applied());
     parts(applier.applied()).forEach(staging::add);
     restored.restore(staging);
 
-    assertThat(restored.reader(otherStore).has("w")).isTrue();
+    assertThat(restored.reader(otherStore).hasWorkflow("w")).isTrue();
     assertThat(restored.reader(otherStore).isOpen("w", run.run())).isTrue();
-    assertThat(restored.reader(otherStore).has(neighbour)).isFalse();
+    assertThat(restored.reader(otherStore).hasWorkflow(neighbour)).isFalse();
   }
 
   private List<byte[]> parts(SnapshotMetadata at) {
@@ -362,7 +362,7 @@ class ApplierTest {
     assertThat(reader.branch(run, child).next()).isEqualTo(2);
     assertThat(reader.head(run).main().next()).isEqualTo(3);
     assertThat(reader.head(run).checkpoints()).isEqualTo(3);
-    assertThat(BranchPath.decode(child.encoded())).isEqualTo(child);
+    assertThat(BranchPath.decode(child.encode())).isEqualTo(child);
     assertThat(reader.journal(run, BranchPath.MAIN, 1, 99, 99)).hasSize(2);
   }
 
@@ -399,11 +399,11 @@ class ApplierTest {
     apply(1, checkpoint(run, FIRST, 0, 1, new Outcome.Forked(Outcome.Join.ALL, 2), assign("m", "1")));
     apply(1, new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome, outcome)));
 
-    byte[] place = reader.journalPage(run, new byte[0], 2).after();
+    byte[] place = reader.journalPage(run, new byte[0], 2).cursorAfterLastEntry();
     assertThat(told(run, place)).containsExactly("1.1.1", "1.1.2");
     apply(1, checkpoint(run, FIRST, 2, 3, assign("m", "2"), assign("m", "3")));
     assertThat(told(run, place)).containsExactly("3", "4", "1.1.1", "1.1.2");
-    assertThat(reader.journalPage(run, place, 4).after()).isEmpty();
+    assertThat(reader.journalPage(run, place, 4).cursorAfterLastEntry()).isEmpty();
   }
 
   private List<String> told(RunInfo run, byte[] place) {
@@ -423,7 +423,7 @@ class ApplierTest {
         List.of(
             start,
             checkpoint(run, FIRST, 0, 1, assign("a", "1"), end),
-            new Command.Forget(9_000, 8_000, true, List.of(new Command.Ref(1, run.slot())), List.of()),
+            new Command.RemoveFinished(9_000, 8_000, true, List.of(new Command.RunRef(1, run.slot())), List.of()),
             start);
     List<Committed> entries = new ArrayList<>();
     for (Command command : commands) {
@@ -443,16 +443,16 @@ class ApplierTest {
   @Test
   void runsThatWillBeForgottenNextAreNamedToTheNodeAndStay() {
     RunInfo run = new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, json("1"), 100);
-    Command.Ref ref = new Command.Ref(1, run.slot());
+    Command.RunRef ref = new Command.RunRef(1, run.slot());
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
     apply(1, new Command.Start(100, "w", "type", 1, json("1")));
     apply(1, checkpoint(run, FIRST, 0, 1, end));
 
-    assertThat(apply(1, new Command.Forget(9_000, 8_000, true, List.of(), List.of(ref))))
+    assertThat(apply(1, new Command.RemoveFinished(9_000, 8_000, true, List.of(), List.of(ref))))
         .containsExactly(new Applied.Expiring(List.of(ref)));
     assertThat(applier.meta().endedRuns()).isEqualTo(1);
 
-    assertThat(apply(1, new Command.Forget(9_000, 8_000, true, List.of(ref), List.of())))
+    assertThat(apply(1, new Command.RemoveFinished(9_000, 8_000, true, List.of(ref), List.of())))
         .containsExactly(new Applied.Removed(List.of(run.run())));
     assertThat(applier.meta().endedRuns()).isZero();
   }
@@ -461,13 +461,13 @@ class ApplierTest {
   void nothingIsLeftOfARunThatWasEndedWhileItWaitedForATime() {
     RunInfo before = started("before");
     apply(1, checkpoint(before, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
-    apply(1, new Command.Raise(300, Format.NEWEST, "c1"));
+    apply(1, new Command.RaiseFormat(300, Format.NEWEST, "c1"));
     RunInfo after = started("after");
     apply(1, checkpoint(after, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
     apply(1, new Command.Cancel(400, "before", "r1", "", true), new Command.Cancel(400, "after", "r2", "", true));
-    List<Command.Ref> runs =
-        List.of(new Command.Ref(before.run(), before.slot()), new Command.Ref(after.run(), after.slot()));
-    apply(1, new Command.Forget(9_000, 8_000, true, runs, List.of()));
+    List<Command.RunRef> runs =
+        List.of(new Command.RunRef(before.run(), before.slot()), new Command.RunRef(after.run(), after.slot()));
+    apply(1, new Command.RemoveFinished(9_000, 8_000, true, runs, List.of()));
     List<String> left = new ArrayList<>();
     store.scan(keys.group().from(), keys.schedules().from(), (key, value) -> left.add(Arrays.toString(key)));
     assertThat(left).isEmpty();
@@ -476,8 +476,8 @@ class ApplierTest {
   @Test
   void aClusterKeepsTheFirstIdThatItIsGiven() {
     assertThat(applier.meta().clusterId()).isEmpty();
-    apply(1, new Command.Raise(300, Format.NEWEST, "c1"));
-    apply(2, new Command.Raise(400, Format.NEWEST, "c2"));
+    apply(1, new Command.RaiseFormat(300, Format.NEWEST, "c1"));
+    apply(2, new Command.RaiseFormat(400, Format.NEWEST, "c2"));
     assertThat(applier.meta().clusterId()).isEqualTo("c1");
     assertThat(new Applier(keys, store).meta().clusterId()).isEqualTo("c1");
   }
@@ -500,7 +500,7 @@ class ApplierTest {
         };
     Applier other = new Applier(keys, new TableStateStore(watched, "watched"));
 
-    other.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(new Command.Raise(300, Format.NEWEST, "c1"))))));
+    other.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(new Command.RaiseFormat(300, Format.NEWEST, "c1"))))));
 
     assertThat(other.meta().format()).isEqualTo(Format.NEWEST);
     assertThat(ranges).isEmpty();

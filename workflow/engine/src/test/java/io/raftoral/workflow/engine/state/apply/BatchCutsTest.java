@@ -15,7 +15,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.Stored;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -73,7 +73,7 @@ class BatchCutsTest {
     for (long index = 1; index <= COMMANDS; ) {
       // Requests are remembered for minutes.
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
-      Command command = index == COMMANDS / 2 ? new Command.Raise(nowMs, Format.NEWEST, "id") : command(random);
+      Command command = index == COMMANDS / 2 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
       if (command == null) {
         continue;
       }
@@ -96,7 +96,7 @@ class BatchCutsTest {
     Applier remembering = new Applier(keys, store);
     for (long index = 1; index <= COMMANDS; ) {
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
-      Command command = index == 1 ? new Command.Raise(nowMs, Format.NEWEST, "id") : command(random);
+      Command command = index == 1 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
       if (command != null) {
         List<Committed> entry = List.of(new Committed.Commands(index++, 1, List.of(CommandCodec.encode(command))));
         remembering.apply(entry);
@@ -111,7 +111,7 @@ class BatchCutsTest {
 
   private Command into(String id) {
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
-    return new Command.StartAgain(start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
+    return new Command.StartWithOptions(start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
   }
 
   private Command change(Request.ChangeQueue.Kind kind) {
@@ -123,7 +123,7 @@ class BatchCutsTest {
     Command put = new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
     List<Command> commands =
         List.of(
-            new Command.Raise(nowMs, Format.NEWEST, "id"), put, change(Request.ChangeQueue.Kind.PAUSE), into("w1"),
+            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"), put, change(Request.ChangeQueue.Kind.PAUSE), into("w1"),
             change(Request.ChangeQueue.Kind.PURGE), change(Request.ChangeQueue.Kind.DELETE), put, into("w2"));
     List<Committed> entries = new ArrayList<>();
     for (Command command : commands) {
@@ -143,12 +143,12 @@ class BatchCutsTest {
     // Run 1 has had ticket 1, and node 1 asks for a place.
     List<Command> commands =
         List.of(
-            new Command.Raise(nowMs, Format.NEWEST, "id"), put, into("w1"), change(Request.ChangeQueue.Kind.DELETE), put,
+            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"), put, into("w1"), change(Request.ChangeQueue.Kind.DELETE), put,
             change(Request.ChangeQueue.Kind.PAUSE),
-            new Command.AskPlace(nowMs, new Holder(1, 1), 1, QueueEntry.in("q"), new Command.Ref(7, 1), "e", List.of()));
+            new Command.RequestPermit(nowMs, new Holder(1, 1), 1, QueueEntry.in("q"), new Command.RunRef(7, 1), "e", List.of()));
     new Applier(keys, store).apply(List.of(new Committed.Commands(1, 1, commands.stream().map(CommandCodec::encode).toList())));
 
-    assertThat(reader.waits(Objects.requireNonNull(reader.info("w1")))).isFalse();
+    assertThat(reader.isQueued(Objects.requireNonNull(reader.info("w1")))).isFalse();
   }
 
   private @Nullable Command command(Random random) {
@@ -164,7 +164,7 @@ class BatchCutsTest {
       return switch (kind) {
         case 0 -> start;
         case 1 ->
-            new Command.StartAgain(
+            new Command.StartWithOptions(
                 start, request, any(random, IdReuse.values()), random.nextBoolean() ? "" : "s", JSON, false, entry(random));
         case 2 -> forget(random);
         default -> schedule(random, request);
@@ -178,16 +178,16 @@ class BatchCutsTest {
       case 4, 5, 6, 7 -> new Command.Signal(nowMs, id, request, "s", JSON, random.nextBoolean(), meant(random, info), random.nextBoolean(), random.nextBoolean() ? "mia" : "");
       case 8 -> new Command.Cancel(nowMs, id, request, "why", random.nextInt(3) == 0, meant(random, info), random.nextBoolean() ? "mia" : "");
       case 9 -> new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), 0);
-      case 10 -> new Command.Rest(nowMs, info.run(), info.slot(), 1, head.revision(), nowMs + 50, List.of());
+      case 10 -> new Command.Sleep(nowMs, info.run(), info.slot(), 1, head.revision(), nowMs + 50, List.of());
       case 11 ->
           new Command.Restart(
               nowMs,
               id,
               info.run(),
               1,
-              List.of(new Command.Restart.Part(BranchPath.MAIN, List.of(assigned()))),
+              List.of(new Command.Restart.BranchPrefix(BranchPath.MAIN, List.of(assigned()))),
               reader.inbox(info),
-              head.status().ended() ? Command.Restart.OVER : head.asks().signals(),
+              head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals(),
               request);
       default -> head.status().ended() ? null : outcomes(random, info, request);
     };
@@ -198,9 +198,9 @@ class BatchCutsTest {
   }
 
   private Command forget(Random random) {
-    List<Command.Ref> runs = new ArrayList<>();
-    reader.runs(0, 0, (info, head) -> random.nextInt(3) == 0 || runs.add(new Command.Ref(info.run(), info.slot())));
-    return new Command.Forget(nowMs, nowMs - random.nextInt(100), random.nextBoolean(), runs, List.of());
+    List<Command.RunRef> runs = new ArrayList<>();
+    reader.scanRuns(0, 0, (info, head) -> random.nextInt(3) == 0 || runs.add(new Command.RunRef(info.run(), info.slot())));
+    return new Command.RemoveFinished(nowMs, nowMs - random.nextInt(100), random.nextBoolean(), runs, List.of());
   }
 
   private @Nullable Command schedule(Random random, String request) {
@@ -223,7 +223,7 @@ class BatchCutsTest {
 
   private boolean knowsQueues() {
     byte[] meta = store.get(keys.meta());
-    return meta != null && Stored.meta(meta).format() >= Format.THIRD;
+    return meta != null && RecordCodec.meta(meta).format() >= Format.THIRD;
   }
 
   private @Nullable QueueEntry entry(Random random) {
@@ -246,11 +246,11 @@ class BatchCutsTest {
     QueueEntry entry = new QueueEntry(name, any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), "");
     return switch (random.nextInt(12)) {
       case 0 -> new Command.QueueDue(nowMs, List.of(name));
-      case 4, 5, 6 -> new Command.AskPlace(nowMs, holder, random.nextInt(20), entry, new Command.Ref(1, 1), "e", numbers(random));
-      case 7, 8 -> new Command.ReturnPlace(nowMs, holder, numbers(random));
-      case 11 -> new Command.PassPlace(nowMs, holder, random.nextInt(20), new Command.Ref(2, 1), "f", random.nextInt(5));
-      case 9 -> new Command.KeepPlaces(nowMs, holder);
-      case 10 -> new Command.LosePlaces(nowMs, List.of(holder));
+      case 4, 5, 6 -> new Command.RequestPermit(nowMs, holder, random.nextInt(20), entry, new Command.RunRef(1, 1), "e", numbers(random));
+      case 7, 8 -> new Command.ReleasePermits(nowMs, holder, numbers(random));
+      case 11 -> new Command.TransferPermit(nowMs, holder, random.nextInt(20), new Command.RunRef(2, 1), "f", random.nextInt(5));
+      case 9 -> new Command.RenewPermits(nowMs, holder);
+      case 10 -> new Command.RevokePermits(nowMs, List.of(holder));
       case 1 -> new Command.ChangeQueue(nowMs, new Request.ChangeQueue(name, any(random, Request.ChangeQueue.Kind.values()), request));
       default -> new Command.PutQueue(nowMs, new Request.PutQueue(name, limits, random.nextBoolean(), request));
     };

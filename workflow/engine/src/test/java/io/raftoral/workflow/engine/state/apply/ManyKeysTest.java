@@ -15,9 +15,9 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.EffectPlaces;
-import io.raftoral.workflow.engine.state.queue.LiveKey;
-import io.raftoral.workflow.engine.state.queue.LiveKeys;
+import io.raftoral.workflow.engine.state.queue.EffectPermitTable;
+import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
+import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
 import io.raftoral.workflow.engine.state.queue.LiveQueue;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.StateImage;
@@ -68,7 +68,7 @@ class ManyKeysTest {
 
   @BeforeEach
   void knowsQueues() {
-    apply(new Command.Raise(NOW_MS, Format.NEWEST, "id"));
+    apply(new Command.RaiseFormat(NOW_MS, Format.NEWEST, "id"));
   }
 
   @AfterEach
@@ -80,7 +80,7 @@ class ManyKeysTest {
   private void apply(Command command) {
     Committed entry = new Committed.Commands(++index, 1, List.of(CommandCodec.encode(command)));
     for (Applied event : single.apply(List.of(entry))) {
-      if (event instanceof Applied.PlaceGiven place && place.given()) {
+      if (event instanceof Applied.PermitDecision place && place.granted()) {
         given.add(place.number());
       }
     }
@@ -109,19 +109,19 @@ class ManyKeysTest {
 
   private long ask(String key) {
     asked.put(++numbers, key);
-    apply(new Command.AskPlace(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.Ref(99, 1), "e", List.of()));
+    apply(new Command.RequestPermit(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.RunRef(99, 1), "e", List.of()));
     return numbers;
   }
 
   private void giveBack(long number) {
     asked.remove(number);
     given.remove(number);
-    apply(new Command.ReturnPlace(NOW_MS, HOLDER, List.of(number)));
+    apply(new Command.ReleasePermits(NOW_MS, HOLDER, List.of(number)));
   }
 
   private void start(String id, String key) {
     Command.Start start = new Command.Start(NOW_MS, id, "t", 1, new byte[] {'1'}, 500_000, Map.of());
-    apply(new Command.StartAgain(start, id, IdReuse.NEVER, "", new byte[] {'1'}, false, QueueEntry.in("q").withKey(key)));
+    apply(new Command.StartWithOptions(start, id, IdReuse.NEVER, "", new byte[] {'1'}, false, QueueEntry.in("q").withKey(key)));
   }
 
   /** Gives places back until nobody has one. Returns who has had them. */
@@ -138,13 +138,13 @@ class ManyKeysTest {
   /** How many keys of the store belong to the queue, beside its own record. */
   private int recordsOfTheQueue() {
     int[] records = {0};
-    QueueKeys of = keys.ofQueue("q");
+    QueueKeys of = keys.queueKeys("q");
     store.scan(of.ticket(0), of.numberedKeys().to(), (key, value) -> ++records[0] > 0);
     return records[0];
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, LiveQueue.MAX_KNOWN + 20, LiveKeys.MAX_NUMBERED + 50})
+  @ValueSource(ints = {3, LiveQueue.MAX_CACHED_POSITIONS + 20, ConcurrencyKeyTable.MAX_NUMBERED + 50})
   void keysTakeTurnsAndLeaveNothingBehind(int count) {
     put(QueueLimits.atMost(2).withRunningPerKey(1));
     for (int i = 0; i < 2 * count; i++) {
@@ -158,7 +158,7 @@ class ManyKeysTest {
   @Test
   void moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
     put(QueueLimits.NONE);
-    List<Long> former = LongStream.range(0, EffectPlaces.MAX_KEPT + 50).mapToObj(i -> ask("former-" + i)).toList();
+    List<Long> former = LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50).mapToObj(i -> ask("former-" + i)).toList();
     change(Request.ChangeQueue.Kind.DELETE);
     put(QueueLimits.atMost(1));
     long first = ask("first");
@@ -174,13 +174,13 @@ class ManyKeysTest {
   @Test
   void whatADeadProcessHasAskedForGoesInParts() {
     put(QueueLimits.atMost(1));
-    for (int i = 0; i < 2 * QueueState.MAX_AT_ONCE + 10; i++) {
+    for (int i = 0; i < 2 * QueueState.MAX_WAITERS_PER_COMMAND + 10; i++) {
       ask("");
     }
     StateReader reader = new StateReader(keys, store);
-    for (int left : new int[] {QueueState.MAX_AT_ONCE + 10, 10, 0}) {
-      apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
-      assertThat(reader.placesAskedBy(HOLDER)).hasSize(left);
+    for (int left : new int[] {QueueState.MAX_WAITERS_PER_COMMAND + 10, 10, 0}) {
+      apply(new Command.RevokePermits(NOW_MS + 60_000, List.of(HOLDER)));
+      assertThat(reader.permitsRequestedBy(HOLDER)).hasSize(left);
     }
     assertThat(recordsOfTheQueue()).isZero();
   }
@@ -195,21 +195,21 @@ class ManyKeysTest {
     apply(new Command.PutQueue(laterMs, new Request.PutQueue("q", QueueLimits.atMost(2).withKeptFor(Duration.ofSeconds(5)), false, "less")));
     StateReader reader = new StateReader(keys, store);
 
-    apply(new Command.LosePlaces(laterMs + 1_999, List.of(HOLDER)));
-    assertThat(reader.placesAskedBy(HOLDER)).hasSize(3);
+    apply(new Command.RevokePermits(laterMs + 1_999, List.of(HOLDER)));
+    assertThat(reader.permitsRequestedBy(HOLDER)).hasSize(3);
     for (long atMs : new long[] {laterMs + 2_000, NOW_MS + 59_999}) {
-      apply(new Command.LosePlaces(atMs, List.of(HOLDER)));
-      assertThat(reader.placesAskedBy(HOLDER)).containsOnlyKeys(running);
+      apply(new Command.RevokePermits(atMs, List.of(HOLDER)));
+      assertThat(reader.permitsRequestedBy(HOLDER)).containsOnlyKeys(running);
     }
-    apply(new Command.LosePlaces(NOW_MS + 60_000, List.of(HOLDER)));
-    assertThat(reader.placesAskedBy(HOLDER)).isEmpty();
+    apply(new Command.RevokePermits(NOW_MS + 60_000, List.of(HOLDER)));
+    assertThat(reader.permitsRequestedBy(HOLDER)).isEmpty();
   }
 
   @Test
   void aLongLineKeepsItsOrderThoughSomeLeaveIt() {
     put(QueueLimits.NONE.withRunningPerKey(1));
     List<Long> line = new ArrayList<>();
-    for (int i = 0; i < 5 * LiveKey.MAX_KNOWN; i++) {
+    for (int i = 0; i < 5 * ConcurrencyKeyState.MAX_INLINE_TICKETS; i++) {
       line.add(ask("long"));
       giveBack(ask("other"));
       if (i % 3 == 2) {
@@ -228,8 +228,8 @@ class ManyKeysTest {
     long question = ask("");
     apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
     RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
-    apply(new Command.Rest(NOW_MS, heir.run(), heir.slot(), 1, single.reader(store).head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
-    apply(new Command.PassPlace(NOW_MS, HOLDER, question, new Command.Ref(7, 7), "late", 0));
+    apply(new Command.Sleep(NOW_MS, heir.run(), heir.slot(), 1, single.reader(store).head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
+    apply(new Command.TransferPermit(NOW_MS, HOLDER, question, new Command.RunRef(7, 7), "late", 0));
     assertThat(single.meta().asleepRuns()).isOne();
 
     giveBack(first);

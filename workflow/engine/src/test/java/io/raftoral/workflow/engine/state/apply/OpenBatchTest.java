@@ -62,7 +62,7 @@ class OpenBatchTest {
     }
 
     assertThat(writes()).isZero();
-    assertThat(reader.awake()).hasSize(100);
+    assertThat(reader.awakeRuns()).hasSize(100);
     assertThat(writes()).isOne();
   }
 
@@ -78,7 +78,7 @@ class OpenBatchTest {
             current -> current.view().close(),
             StateStore::flush);
     for (Consumer<StateStore> way : ways) {
-      for (int i = 0; i <= OpenBatch.AFTER_A_READ; i++) {
+      for (int i = 0; i <= OpenBatch.EAGER_BATCHES_AFTER_READ; i++) {
         startNext();
       }
       assertThat(new Applier(keys, store).applied().index()).isLessThan(index);
@@ -92,11 +92,11 @@ class OpenBatchTest {
   @Test
   void whileThereAreReadersEachBatchIsWrittenAtOnce() {
     var _ = reader.roster();
-    for (int i = 0; i < 2 * OpenBatch.AFTER_A_READ; i++) {
+    for (int i = 0; i < 2 * OpenBatch.EAGER_BATCHES_AFTER_READ; i++) {
       startNext();
     }
 
-    assertThat(writes()).isEqualTo(OpenBatch.AFTER_A_READ);
+    assertThat(writes()).isEqualTo(OpenBatch.EAGER_BATCHES_AFTER_READ);
   }
 
   @Test
@@ -152,7 +152,7 @@ class OpenBatchTest {
 
     assertThatThrownBy(() -> watched.info("w1")).isInstanceOf(StorageException.class);
     disk.repair();
-    assertThatThrownBy(watched::awake).isInstanceOf(StorageException.class);
+    assertThatThrownBy(watched::awakeRuns).isInstanceOf(StorageException.class);
     assertThat(told).hasSize(2);
     assertThat(unwritable).as("what stops the node").singleElement().extracting(StorageException::kind).isEqualTo(StorageException.Kind.FULL);
   }
@@ -168,7 +168,7 @@ class OpenBatchTest {
               for (int heard = told.get(); heard < runs; heard = told.get()) {
                 missing += heard > 0 && reader.info("w" + heard) == null ? 1 : 0;
                 // Long enough for the batch to stay open again.
-                while (told.get() < Math.min(runs, heard + 2 * OpenBatch.AFTER_A_READ)) {
+                while (told.get() < Math.min(runs, heard + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
                   Thread.onSpinWait();
                 }
               }
@@ -181,6 +181,6 @@ class OpenBatchTest {
     }
 
     assertThat(reading.get()).isZero();
-    assertThat(reader.awake()).hasSize(runs);
+    assertThat(reader.awakeRuns()).hasSize(runs);
   }
 }

@@ -10,7 +10,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
-import io.raftoral.workflow.engine.state.model.Applied.Reception;
+import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -74,54 +74,54 @@ class RequestsTest {
     return outcome(run, new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(json(input))));
   }
 
-  private static Reception reception(List<Applied> events) {
-    return ((Applied.Requested) events.getLast()).reception();
+  private static RequestStatus reception(List<Applied> events) {
+    return ((Applied.RequestHandled) events.getLast()).status();
   }
 
   @Test
   void aRequestToEndThatEndedTheRunIsKnownWhenItIsRepeated() {
     apply(start("1"));
 
-    assertThat(reception(apply(cancel("a", true)))).isEqualTo(Reception.ACCEPTED);
-    assertThat(reception(apply(cancel("a", true)))).isEqualTo(Reception.KNOWN);
-    assertThat(reception(apply(cancel("b", true)))).isEqualTo(Reception.ENDED);
+    assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.ACCEPTED);
+    assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(cancel("b", true)))).isEqualTo(RequestStatus.ENDED);
   }
 
   @Test
   void anIdThatWasUsedForSomethingElseIsRefused() {
     apply(start("1"));
     apply(signal("old"));
-    apply(new Command.Raise(nowMs, Format.THIRD, "id"));
-    assertThat(reception(apply(cancel("old", false)))).as("nothing is known of it").isEqualTo(Reception.KNOWN);
+    apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"));
+    assertThat(reception(apply(cancel("old", false)))).as("nothing is known of it").isEqualTo(RequestStatus.KNOWN);
 
     apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false));
     assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"tags\":[\"y\",\"x\"],\"cents\":12}"), false))))
         .as("written in another order")
-        .isEqualTo(Reception.KNOWN);
+        .isEqualTo(RequestStatus.KNOWN);
     for (int i = 0; i < 2; i++) {
       assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 21, \"tags\": [\"x\", \"y\"]}"), false))))
-          .isEqualTo(Reception.REUSED);
+          .isEqualTo(RequestStatus.REUSED);
       assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "t", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false))))
-          .isEqualTo(Reception.REUSED);
+          .isEqualTo(RequestStatus.REUSED);
       assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), true))))
-          .isEqualTo(Reception.REUSED);
-      assertThat(reception(apply(cancel("a", true)))).isEqualTo(Reception.REUSED);
+          .isEqualTo(RequestStatus.REUSED);
+      assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.REUSED);
       apply(continuing(run(), "1"));
     }
-    assertThat(reception(apply(cancel("b", false)))).isEqualTo(Reception.ACCEPTED);
-    assertThat(reception(apply(cancel("b", false)))).isEqualTo(Reception.KNOWN);
-    assertThat(reception(apply(cancel("b", true)))).isEqualTo(Reception.REUSED);
+    assertThat(reception(apply(cancel("b", false)))).isEqualTo(RequestStatus.ACCEPTED);
+    assertThat(reception(apply(cancel("b", false)))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(cancel("b", true)))).isEqualTo(RequestStatus.REUSED);
   }
 
   @Test
   void aRequestIsKnownThoughOnlyOneOfTheNodesThatGotItEncrypts() {
-    apply(new Command.Raise(nowMs, Format.THIRD, "id"), start("1"));
+    apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"), start("1"));
     byte[] sealed = json("encrypted(k:AAAA)");
     apply(new Command.Signal(nowMs, ID, "a", "s", sealed, false), signal("b"));
 
-    assertThat(reception(apply(signal("a")))).isEqualTo(Reception.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false)))).isEqualTo(Reception.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false)))).isEqualTo(Reception.REUSED);
+    assertThat(reception(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false)))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false)))).isEqualTo(RequestStatus.REUSED);
   }
 
   @Test
@@ -131,9 +131,9 @@ class RequestsTest {
     apply(outcome(run(), new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false))));
     for (int i = 0; i < 5; i++) {
       apply(continuing(run(), "1"));
-      assertThat(reception(apply(signal("a")))).as("after run " + i).isEqualTo(Reception.KNOWN);
+      assertThat(reception(apply(signal("a")))).as("after run " + i).isEqualTo(RequestStatus.KNOWN);
     }
-    assertThat(reader.head(run()).asks().pending()).isZero();
+    assertThat(reader.head(run()).requests().pending()).isZero();
   }
 
   @Test
@@ -146,15 +146,15 @@ class RequestsTest {
     apply(outcome(second, new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false))));
     apply(continuing(second, "1"));
 
-    assertThat(reception(apply(signal("a")))).isEqualTo(Reception.KNOWN);
+    assertThat(reception(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
   }
 
   @Test
   void requestsAreHandedOnForALimitedTimeAndInALimitedNumber() {
     apply(start("1"));
     apply(cancel("old", false));
-    nowMs += Signals.CARRIED_MS + 1;
-    Command[] many = new Command[Signals.MAX_CARRIED + 1];
+    nowMs += Signals.REQUEST_CARRY_OVER_MS + 1;
+    Command[] many = new Command[Signals.MAX_CARRIED_REQUESTS + 1];
     for (int i = 0; i < many.length; i++) {
       nowMs++;
       many[i] = cancel("r" + i, false);
@@ -165,7 +165,7 @@ class RequestsTest {
     apply(continuing(run(), "1"));
 
     assertThat(reader.request(run(), "old").known()).isFalse();
-    assertThat(reader.request(run(), "r" + Signals.MAX_CARRIED).known()).isTrue();
+    assertThat(reader.request(run(), "r" + Signals.MAX_CARRIED_REQUESTS).known()).isTrue();
     assertThat(reader.request(run(), "r1").known()).isTrue();
     assertThat(reader.request(run(), "r0").known()).as("one more than the limit").isFalse();
   }
@@ -175,14 +175,14 @@ class RequestsTest {
     apply(start("1"));
     apply(cancel("old", false));
     RunInfo first = run();
-    nowMs += Signals.CARRIED_MS + 1;
+    nowMs += Signals.REQUEST_CARRY_OVER_MS + 1;
     apply(continuing(first, "1"));
     assertThat(reader.request(run(), "old").known()).isTrue();
 
     nowMs++;
     Command removal =
-        new Command.Forget(nowMs, nowMs, true, List.of(new Command.Ref(first.run(), first.slot())), List.of());
-    assertThat(reception(apply(removal, cancel("old", false)))).isEqualTo(Reception.ACCEPTED);
+        new Command.RemoveFinished(nowMs, nowMs, true, List.of(new Command.RunRef(first.run(), first.slot())), List.of());
+    assertThat(reception(apply(removal, cancel("old", false)))).isEqualTo(RequestStatus.ACCEPTED);
   }
 
   @Test
@@ -193,7 +193,7 @@ class RequestsTest {
     apply(outcome(run(), new Outcome.Answered("u", new Result.Value(json("42")))));
     for (int i = 0; i < 3; i++) {
       apply(continuing(run(), "1"));
-      assertThat(reader.request(run(), "u").answer()).isEqualTo(new Result.Value(json("42")));
+      assertThat(reader.request(run(), "u").result()).isEqualTo(new Result.Value(json("42")));
     }
   }
 
@@ -212,10 +212,10 @@ class RequestsTest {
   void aWishToEndThatTheCodeDidNotHearOfIsTheNextRuns() {
     apply(start("1"));
     apply(cancel("a", false), continuing(run(), "1"));
-    assertThat(reader.head(run()).asks().cancelReason()).isEqualTo("why");
+    assertThat(reader.head(run()).requests().cancelReason()).isEqualTo("why");
 
     apply(outcome(run(), new Outcome.Cancelled("why")));
     apply(continuing(run(), "1"));
-    assertThat(reader.head(run()).asks().cancelReason()).as("its code knew, and went on").isNull();
+    assertThat(reader.head(run()).requests().cancelReason()).as("its code knew, and went on").isNull();
   }
 }

@@ -62,7 +62,7 @@ class StepsTest {
   }
 
   private static Command rest(long revision) {
-    return new Command.Rest(300, RUN.run(), RUN.slot(), 1, revision, 900, List.of());
+    return new Command.Sleep(300, RUN.run(), RUN.slot(), 1, revision, 900, List.of());
   }
 
   private void apply(Command... commands) {
@@ -82,12 +82,12 @@ class StepsTest {
     apply(checkpoint(3, effect()));
 
     BranchHead main = new BranchHead(4, AUTHOR, null, BranchHead.NO_TIMER);
-    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Asks.NONE, List.of(), "", List.of());
+    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Requests.NONE, List.of(), "", List.of());
     assertThat(store.get(keys.head(RUN.slot(), RUN.run()))).isEqualTo(stored);
     assertThat(reader.head(RUN)).isEqualTo(expected);
-    assertThat(reader.awake()).containsEntry(RUN, expected);
+    assertThat(reader.awakeRuns()).containsEntry(RUN, expected);
     List<RunHead> listed = new ArrayList<>();
-    reader.runs(0, 0, (info, head) -> listed.add(head));
+    reader.scanRuns(0, 0, (info, head) -> listed.add(head));
     assertThat(listed).containsExactly(expected);
   }
 
@@ -98,16 +98,16 @@ class StepsTest {
     apply(checkpoint(2, effect()));
 
     RunHead head = reader.head(RUN);
-    assertThat(head.asks().signals()).isEqualTo(1);
+    assertThat(head.requests().signals()).isEqualTo(1);
     assertThat(head.main().next()).isEqualTo(3);
     assertThat(head.revision()).isEqualTo(3);
 
     apply(rest(3));
-    assertThat(reader.head(RUN).asleep()).isTrue();
+    assertThat(reader.head(RUN).isAsleep()).isTrue();
     assertThat(reader.head(RUN).main()).isEqualTo(head.main());
 
     apply(checkpoint(3, effect()));
-    assertThat(reader.head(RUN).asleep()).as("woken").isFalse();
+    assertThat(reader.head(RUN).isAsleep()).as("woken").isFalse();
     assertThat(reader.head(RUN).main().next()).isEqualTo(4);
   }
 

@@ -59,10 +59,10 @@ class CommandCodecTest {
   @Test
   void restartsAreReadAsTheyWereWritten() {
     ByteString outcome = ByteString.copyFromUtf8("outcome");
-    List<Command.Restart.Part> parts =
+    List<Command.Restart.BranchPrefix> parts =
         List.of(
-            new Command.Restart.Part(BranchPath.MAIN, List.of(outcome)),
-            new Command.Restart.Part(BranchPath.MAIN.child(3, 1), List.of()));
+            new Command.Restart.BranchPrefix(BranchPath.MAIN, List.of(outcome)),
+            new Command.Restart.BranchPrefix(BranchPath.MAIN.child(3, 1), List.of()));
     InboxEntry signal = new InboxEntry(1, "r", "go", INPUT, true);
     Command.Restart restart = new Command.Restart(1, "w", 7, 2, parts, List.of(signal), 3, "f");
     assertThat(decodeAmongOthers(CommandCodec.encode(restart))).usingRecursiveComparison().isEqualTo(restart);
@@ -78,17 +78,17 @@ class CommandCodecTest {
   void announcementsAndForgettingAreReadAsTheyWereWritten() {
     survives(new Command.Announce(1, new Command.NodeTypes(3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))), "r"));
     survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
-    survives(new Command.Forget(1, 2, true, List.of(new Command.Ref(4, 5)), List.of(new Command.Ref(6, 7))));
+    survives(new Command.RemoveFinished(1, 2, true, List.of(new Command.RunRef(4, 5)), List.of(new Command.RunRef(6, 7))));
   }
 
   @Test
   void whatSideEffectsAskOfQueuesIsReadAsItWasWritten() {
     Holder holder = new Holder(3, 1L << 40);
-    survives(new Command.AskPlace(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.Ref(4, 5), "charge", List.of(5L, 6L)));
-    survives(new Command.ReturnPlace(1, holder, List.of(7L, 8L)));
-    survives(new Command.PassPlace(1, holder, 7, new Command.Ref(5, 9), "charge", 12));
-    survives(new Command.KeepPlaces(1, holder));
-    survives(new Command.LosePlaces(1, List.of(holder)));
+    survives(new Command.RequestPermit(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.RunRef(4, 5), "charge", List.of(5L, 6L)));
+    survives(new Command.ReleasePermits(1, holder, List.of(7L, 8L)));
+    survives(new Command.TransferPermit(1, holder, 7, new Command.RunRef(5, 9), "charge", 12));
+    survives(new Command.RenewPermits(1, holder));
+    survives(new Command.RevokePermits(1, List.of(holder)));
     survives(new Command.QueueDue(1, List.of("bank", "mail")));
   }
 

@@ -64,9 +64,9 @@ class StepCodecTest {
       BranchPath branch = random.nextBoolean() ? BranchPath.MAIN : BranchPath.MAIN.child(random.nextInt(9), random.nextInt(9));
       return new Command.Checkpoint(timeMs, number(), random.nextInt(3) * 2_000, branch, new Author(number(), number()), number(), number(), outcomes());
     }
-    return new Command.AskPlace(
+    return new Command.RequestPermit(
         timeMs, new Holder(number(), number()), number(), new QueueEntry("q", text(), 1 + random.nextInt(9), ""),
-        new Command.Ref(number(), random.nextInt(3) * 2_000), text(), Stream.generate(this::number).limit(random.nextInt(3)).toList());
+        new Command.RunRef(number(), random.nextInt(3) * 2_000), text(), Stream.generate(this::number).limit(random.nextInt(3)).toList());
   }
 
   private Outcome outcome() {
@@ -97,7 +97,7 @@ class StepCodecTest {
 
       isAsProtocWrites(WorkflowProto.Command.parser(), bytes);
       assertThat(commandByProtoc(ByteString.copyFrom(bytes))).isEqualTo(command);
-      assertThat(StepCodec.command(ByteString.copyFrom(bytes))).isEqualTo(command);
+      assertThat(StepCodec.decodeCommand(ByteString.copyFrom(bytes))).isEqualTo(command);
     }
   }
 
@@ -109,7 +109,7 @@ class StepCodecTest {
 
       isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
       assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
-      assertThat(StepCodec.outcome(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
+      assertThat(StepCodec.decodeOutcome(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
     }
   }
 
@@ -119,13 +119,13 @@ class StepCodecTest {
       Author author = new Author(number(), number());
       long timeMs = number();
       List<ByteString> outcomes = outcomes();
-      FieldsOut record = StepCodec.record(author, timeMs, outcomes, null);
+      OrderedFieldWriter record = StepCodec.journalRecord(author, timeMs, outcomes, null);
       byte[] bytes = new byte[3 + record.sizeBytes()];
 
       record.write(bytes, 3);
 
       assertThat(ByteString.copyFrom(bytes).substring(3))
-          .isEqualTo(WorkflowProto.JournalRecord.newBuilder().setBy(Stored.by(author)).setTimeMs(timeMs).addAllOutcome(outcomes).build().toByteString());
+          .isEqualTo(WorkflowProto.JournalRecord.newBuilder().setBy(RecordCodec.encodeAuthor(author)).setTimeMs(timeMs).addAllOutcome(outcomes).build().toByteString());
     }
   }
 
@@ -156,13 +156,13 @@ class StepCodecTest {
     int read = 0;
     for (int i = 0; i < 10 * TRIES; i++) {
       ByteString commandBytes = damaged(CommandCodec.encode(command()));
-      Command command = orRefused(StepCodec::command, commandBytes);
+      Command command = orRefused(StepCodec::decodeCommand, commandBytes);
       if (command != null) {
         read++;
         assertThat(command).isEqualTo(commandByProtoc(commandBytes));
       }
       ByteString outcomeBytes = damaged(outcome().encode());
-      Outcome outcome = orRefused(StepCodec::outcome, outcomeBytes);
+      Outcome outcome = orRefused(StepCodec::decodeOutcome, outcomeBytes);
       if (outcome != null) {
         assertThat(outcome.encode()).isEqualTo(outcomeByProtoc(outcomeBytes).encode());
       }

@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.state.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Part;
+import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Assignment;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.BitSet;
@@ -16,7 +16,7 @@ class OwnerTableTest {
   private static final Holder ONE = new Holder(1, 7);
   private static final TypeVersion RENDER = new TypeVersion("render", 2);
 
-  private final OwnerTable first = OwnerTable.NONE.assigned(List.of(new Part(new BitSet(), ONE)), 0, 3);
+  private final OwnerTable first = OwnerTable.NONE.withAssignments(List.of(new Assignment(new BitSet(), ONE)), 0, 3);
 
   @Test
   void aTypeHasSlotsOfItsOwnWhichNobodyHasAtFirst() {
@@ -24,12 +24,12 @@ class OwnerTableTest {
     assertThat(table.version()).isEqualTo(4);
     int slot = table.slot("w", "render", 2);
     assertThat(table.type(slot)).isEqualTo(RENDER);
-    assertThat(table.holder(slot)).isEqualTo(Holder.NOBODY);
+    assertThat(table.owner(slot)).isEqualTo(Holder.NOBODY);
     assertThat(table.slot("w", "render", 1)).isEqualTo(KeyLayout.slot("w"));
-    assertThat(table.holder(KeyLayout.slot("w"))).isEqualTo(ONE);
+    assertThat(table.owner(KeyLayout.slot("w"))).isEqualTo(ONE);
 
-    OwnerTable given = table.assigned(List.of(new Part(table.slots(RENDER), ONE)), table.version(), 3);
-    assertThat(given.holder(slot)).isEqualTo(ONE);
+    OwnerTable given = table.withAssignments(List.of(new Assignment(table.slots(RENDER), ONE)), table.version(), 3);
+    assertThat(given.owner(slot)).isEqualTo(ONE);
     assertThat(given.epoch(slot)).isEqualTo(5);
     assertThat(given.epoch(KeyLayout.slot("w"))).isEqualTo(3);
     assertThat(given.shares()).containsExactly(Map.entry(ONE, OwnerTable.SLOTS));
@@ -55,7 +55,7 @@ class OwnerTableTest {
   @Test
   void aSlotOfALaterTableIsNobodysYet() {
     int slot = first.withTypes(List.of(RENDER), 3).slot("w", "render", 2);
-    assertThat(first.holder(slot)).isEqualTo(Holder.NOBODY);
+    assertThat(first.owner(slot)).isEqualTo(Holder.NOBODY);
     assertThat(first.type(slot)).isNull();
   }
 
@@ -64,12 +64,12 @@ class OwnerTableTest {
     Holder other = new Holder(2, 7);
     BitSet some = new BitSet();
     some.set(3, 9);
-    OwnerTable table = first.assigned(List.of(new Part(some, other)), first.version(), 3).withTypes(List.of(RENDER), 3);
+    OwnerTable table = first.withAssignments(List.of(new Assignment(some, other)), first.version(), 3).withTypes(List.of(RENDER), 3);
     table.slots(other).clear();
     assertThat(table.slots(other)).isEqualTo(some);
     assertThat(table.slots(new Holder(2, 8)).isEmpty()).isTrue();
     assertThat(table.slots(Holder.NOBODY)).isEqualTo(table.slots(RENDER));
     assertThat(table.shares()).containsExactly(Map.entry(ONE, OwnerTable.SLOTS - 6), Map.entry(other, 6));
-    assertThat(table.holders()).containsExactly(ONE, other, Holder.NOBODY);
+    assertThat(table.owners()).containsExactly(ONE, other, Holder.NOBODY);
   }
 }

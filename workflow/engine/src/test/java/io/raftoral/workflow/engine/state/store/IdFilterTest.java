@@ -39,7 +39,7 @@ class IdFilterTest {
       batch.put(id, new byte[0]);
     }
     store.write(batch);
-    filter.written(keys, store);
+    filter.loadPendingSlots(keys, store);
     return ids;
   }
 
@@ -50,11 +50,11 @@ class IdFilterTest {
       batch.delete(id);
     }
     store.write(batch);
-    filter.written(keys, store);
+    filter.loadPendingSlots(keys, store);
   }
 
   private long doubted(List<byte[]> ids) {
-    return ids.stream().filter(filter::mayHave).count();
+    return ids.stream().filter(filter::mightContain).count();
   }
 
   @Test
@@ -66,7 +66,7 @@ class IdFilterTest {
 
   @Test
   void knowsAllIdsOfAStateThatBeginsEmptyWithoutReadingIt() {
-    filter.empty();
+    filter.markStoreEmpty();
     assertThat(doubted(newIds(100))).isZero();
     assertThat(doubted(added(5, 1_000_000))).isEqualTo(5);
   }
@@ -81,7 +81,7 @@ class IdFilterTest {
       remove(gone);
       gone.clear();
       if (random.nextInt(50) == 0) {
-        filter.clear();
+        filter.unloadAll();
       }
       assertThat(doubted(there)).isEqualTo(there.size());
     }
@@ -106,12 +106,12 @@ class IdFilterTest {
   @Test
   void leavesASlotWithTooManyIdsToTheStoreUntilMostAreGone() {
     added(1, 0);
-    List<byte[]> ids = added(IdFilter.MAX_IDS_OF_SLOT + 200, 0);
+    List<byte[]> ids = added(IdFilter.MAX_IDS_PER_SLOT + 200, 0);
     assertThat(doubted(newIds(100))).isEqualTo(100);
 
     remove(ids);
     for (int i = 0; i < 3; i++) {
-      remove(added(IdFilter.MAX_IDS_OF_SLOT / 2, 0));
+      remove(added(IdFilter.MAX_IDS_PER_SLOT / 2, 0));
     }
     assertThat(doubted(newIds(100))).isLessThan(5);
   }
@@ -119,7 +119,7 @@ class IdFilterTest {
   @Test
   void knowsNothingOfAStateThatHasTakenThePlaceOfItsOwn() {
     added(10, 0);
-    filter.clear();
+    filter.unloadAll();
     assertThat(doubted(newIds(100))).isEqualTo(100);
   }
 }

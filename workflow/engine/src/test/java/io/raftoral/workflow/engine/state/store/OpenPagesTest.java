@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 
 class OpenPagesTest {
   private final KeyLayout keys = new KeyLayout(1);
-  private final QueueKeys queue = keys.ofQueue("q");
+  private final QueueKeys queue = keys.queueKeys("q");
   private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
-  private final OpenPages pages = new OpenPages(store);
+  private final RecordPageCache pages = new RecordPageCache(store);
   private final StateReader reader = new StateReader(keys, store, new IdFilter());
 
   private void write() {
@@ -39,7 +39,7 @@ class OpenPagesTest {
 
   private List<Long> first(int most, long from, long to, BiConsumer<Range, StateStore.Visitor> scan) {
     List<Long> seen = new ArrayList<>();
-    scan.accept(new Range(queue.ticket(from), queue.ticket(to)), (key, value) -> seen.add(QueueKeys.number(key)) && seen.size() < most);
+    scan.accept(new Range(queue.ticket(from), queue.ticket(to)), (key, value) -> seen.add(QueueKeys.trailingNumber(key)) && seen.size() < most);
     return seen;
   }
 
@@ -66,7 +66,7 @@ class OpenPagesTest {
         assertThat(first(most, from, to, reader::scan)).isEqualTo(wanted);
         assertThat(reader.get(queue.ticket(from))).isEqualTo(model.get(from));
         if (random.nextBoolean()) {
-          pages.forget();
+          pages.clear();
         }
       }
     }
@@ -74,12 +74,12 @@ class OpenPagesTest {
 
   @Test
   void pagesThatHaveLeftMemoryAreReadAgainAndEmptyOnesLeaveNothingBehind() {
-    int count = 2 * OpenPages.MAX_KEPT * RecordPage.SIZE;
+    int count = 2 * RecordPageCache.MAX_CACHED_PAGES * RecordPage.CAPACITY;
     for (int i = 0; i < count; i++) {
       pages.set(queue.ticket(i), new byte[] {(byte) i});
     }
     write();
-    assertThat(storedPages()).isEqualTo(count / RecordPage.SIZE);
+    assertThat(storedPages()).isEqualTo(count / RecordPage.CAPACITY);
     for (int i = 0; i < count; i++) {
       assertThat(pages.get(queue.ticket(i))).containsExactly((byte) i);
       pages.set(queue.ticket(i), null);
@@ -90,11 +90,11 @@ class OpenPagesTest {
 
   @Test
   void onlyWhatIsNumberedAsItComesIsOnPages() {
-    QueueKeys ofLongName = keys.ofQueue("q".repeat(200));
-    assertThat(List.of(queue.ticket(1), ofLongName.ticket(1), queue.line("", 5, 1), queue.place(1), keys.placeAsked(new Holder(1, 1), 1)))
+    QueueKeys ofLongName = keys.queueKeys("q".repeat(200));
+    assertThat(List.of(queue.ticket(1), ofLongName.ticket(1), queue.keyQueue("", 5, 1), queue.permit(1), keys.permitRequest(new Holder(1, 1), 1)))
         .allMatch(KeyLayout::isPaged);
-    assertThat(List.of(queue.turn(5, 1), queue.key(1), queue.place(new byte[3 * Long.BYTES]))).allMatch(KeyLayout::isPaged);
-    assertThat(List.of(queue.line("ann", 5, 1), queue.key(""), queue.duplicate("\0\0"), keys.queue("S"), keys.id("J"), keys.meta()))
+    assertThat(List.of(queue.position(5, 1), queue.key(1), queue.permit(new byte[3 * Long.BYTES]))).allMatch(KeyLayout::isPaged);
+    assertThat(List.of(queue.keyQueue("ann", 5, 1), queue.key(""), queue.deduplication("\0\0"), keys.queue("S"), keys.id("J"), keys.meta()))
         .noneMatch(KeyLayout::isPaged);
   }
 }

@@ -1,0 +1,127 @@
+package io.raftoral.workflow.engine.index;
+
+import io.raftoral.workflow.RunMatches.FailureCount;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Result;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * A dictionary that assigns a number to each failure message. Messages that differ only in numbers and IDs share an
+ * entry, so that runs with the same fault form one group. Not thread-safe.
+ */
+final class FailureDictionary {
+  /** The number for runs without a failure. */
+  static final int NONE = 0;
+
+  /**
+   * Follows the class name if the message is encrypted. No other entry ends with it, because {@link #normalize} replaces
+   * digits.
+   */
+  private static final String ENCRYPTED_SUFFIX = "0";
+
+  private static final int MAX_TEXTS = 10_000;
+  private static final int MAX_CHARS = 200;
+  private static final int MAX_COUNTS = 50;
+
+  /** Matches UUIDs, long hexadecimal IDs and decimal numbers. */
+  private static final Pattern NUMBERS = Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
+
+  private final Map<String, Integer> numbers = new HashMap<>();
+  private final List<String> texts = new ArrayList<>();
+
+  FailureDictionary() {
+    texts.add("");
+  }
+
+  /** Returns the normalized failure message of a result; empty if the result is not a failure. */
+  static String of(Result result) {
+    if (!(result instanceof Result.Failure failure)) {
+      return "";
+    }
+    String type = failure.type().substring(failure.type().lastIndexOf('.') + 1);
+    // The ciphertext differs for each run, so it is useless for grouping.
+    if (Envelopes.isSealed(failure.message())) {
+      return normalize(Texts.start(type, MAX_CHARS)) + ENCRYPTED_SUFFIX;
+    }
+    return normalize(Texts.start(failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
+  }
+
+  /** Replaces the IDs and numbers in a message with {@code #}. */
+  private static String normalize(String text) {
+    return NUMBERS.matcher(text).replaceAll("#");
+  }
+
+  /**
+   * Returns the number of a message, adding it if it is new. Once the dictionary is full, new messages map to an
+   * ellipsis.
+   */
+  int intern(String text) {
+    Integer known = numbers.get(text);
+    if (known == null) {
+      if (texts.size() >= MAX_TEXTS && !text.equals("…")) {
+        return intern("…");
+      }
+      known = texts.size();
+      texts.add(text);
+      numbers.put(text, known);
+    }
+    return text.isEmpty() ? NONE : known;
+  }
+
+  String text(int number) {
+    return texts.get(number);
+  }
+
+  int size() {
+    return texts.size();
+  }
+
+  /** Returns, for each entry, whether it contains the string, ignoring case, numbers and IDs. */
+  boolean[] entriesContaining(String wanted) {
+    String part = normalize(wanted).toLowerCase(Locale.ROOT);
+    boolean[] found = new boolean[texts.size()];
+    for (int i = 1; i < found.length; i++) {
+      found[i] = texts.get(i).toLowerCase(Locale.ROOT).contains(part);
+    }
+    return found;
+  }
+
+  boolean hasEncryptedMessage(int number) {
+    return texts.get(number).endsWith(ENCRYPTED_SUFFIX);
+  }
+
+  /** Whether a search needs no encrypted message: it names the class of an encrypted failure, or one whole group of failures. */
+  boolean isClassOrGroup(String wanted) {
+    boolean[] matching = entriesContaining(wanted);
+    for (int i = 1; i < matching.length; i++) {
+      if (matching[i] && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(normalize(wanted)))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private String displayText(int number) {
+    String text = texts.get(number);
+    return hasEncryptedMessage(number) ? text.substring(0, text.length() - ENCRYPTED_SUFFIX.length()) : text;
+  }
+
+  /** Returns the most frequent failures, given the number of runs for each entry. */
+  List<FailureCount> mostFrequent(long[] runs) {
+    List<FailureCount> found = new ArrayList<>();
+    for (int i = 1; i < runs.length; i++) {
+      if (runs[i] > 0) {
+        found.add(new FailureCount(displayText(i), runs[i]));
+      }
+    }
+    found.sort(Comparator.comparingLong(FailureCount::runs).reversed().thenComparing(FailureCount::failure));
+    return List.copyOf(found.subList(0, Math.min(MAX_COUNTS, found.size())));
+  }
+}

@@ -1,0 +1,137 @@
+package io.raftoral.workflow.engine.index;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.SearchValues;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the searchable values that a run's type declares. They come from variables, headers and inputs, so they need
+ * no extra replicated state. Thread-safe.
+ */
+public final class SearchableFields {
+  private final StateReader reader;
+  private final Function<String, List<String>> names;
+  private final Collection<String> allNames;
+  private final Envelopes envelopes;
+
+  /**
+   * Creates a reader of searchable values.
+   *
+   * @param names returns the searchable names of a type
+   * @param allNames the searchable names of all types
+   * @param envelopes used only to find out which fields an encrypted input has
+   */
+  public SearchableFields(StateReader reader, Function<String, List<String>> names, Collection<String> allNames, Envelopes envelopes) {
+    this.envelopes = envelopes;
+    this.reader = reader;
+    this.names = names;
+    this.allNames = allNames;
+  }
+
+  /** Whether no type declares a searchable name. */
+  boolean isEmpty() {
+    return allNames.isEmpty();
+  }
+
+  /**
+   * Whether any type declares the name as searchable, or it is {@link RunSearch#RELEASE}. A condition on such a name
+   * matches only runs of the declaring types.
+   */
+  public boolean isSearchable(String name) {
+    return name.equals(RunSearch.RELEASE) || allNames.contains(name);
+  }
+
+  /** Whether the type declares the name as searchable. */
+  boolean isSearchable(String type, String name) {
+    return names.apply(type).contains(name);
+  }
+
+  /** Returns the searchable values of a run as JSON, by name. */
+  public Map<String, String> values(RunInfo info) {
+    List<String> wanted = names.apply(info.type());
+    if (wanted.isEmpty()) {
+      return Map.of();
+    }
+    Map<String, String> input = null;
+    Map<String, String> found = new LinkedHashMap<>();
+    for (String name : wanted) {
+      byte[] variable = reader.variable(info, name);
+      String header = info.origin().headers().get(name);
+      String value;
+      if (variable != null) {
+        value = SearchValues.of(variable);
+      } else if (header != null) {
+        value = SearchValues.ofText(header);
+      } else {
+        input = input == null ? inputFields(info, wanted) : input;
+        value = input.get(name);
+      }
+      if (value != null) {
+        found.put(name, value);
+      }
+    }
+    return found;
+  }
+
+  private Map<String, String> inputFields(RunInfo info, List<String> wanted) {
+    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    return complete == null ? Map.of() : SearchValues.fields(complete.input(), wanted);
+  }
+
+  /** The values of a run as the index keeps them: an encrypted value is {@link EncryptedFields#MARKER}. */
+  Map<String, String> indexed(RunInfo info) {
+    Map<String, String> values = new LinkedHashMap<>(values(info));
+    for (String name : names.apply(info.type())) {
+      if (!values.containsKey(name) && isEncrypted(info, name)) {
+        values.put(name, EncryptedFields.MARKER);
+      }
+    }
+    return values;
+  }
+
+  /** A newly assigned value as the index keeps it; empty if it is not searchable. */
+  static String indexed(byte[] assigned) {
+    return Envelopes.isSealed(assigned) ? EncryptedFields.MARKER : Objects.requireNonNullElse(SearchValues.of(assigned), "");
+  }
+
+  /** Whether a run has a searchable value of this name that is encrypted. */
+  public boolean isEncrypted(RunInfo info, String name) {
+    if (!isSearchable(info.type(), name)) {
+      return false;
+    }
+    byte[] variable = reader.variable(info, name);
+    if (variable != null) {
+      return Envelopes.isSealed(variable);
+    }
+    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    if (info.origin().headers().containsKey(name) || complete == null || !Envelopes.isSealed(complete.input())) {
+      return false;
+    }
+    try {
+      return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name)).containsKey(name);
+    } catch (PayloadException withoutKey) {
+      // The input may have the field.
+      return true;
+    }
+  }
+
+  /** Returns one searchable value as JSON; null if the run has none of that name. */
+  public @Nullable String value(RunInfo info, String name) {
+    if (name.equals(RunSearch.RELEASE)) {
+      RunHead head = reader.headOrNull(info.slot(), info.run());
+      return head == null || head.release().isEmpty() ? null : SearchValues.ofText(head.release());
+    }
+    return isSearchable(info.type(), name) ? values(info).get(name) : null;
+  }
+}

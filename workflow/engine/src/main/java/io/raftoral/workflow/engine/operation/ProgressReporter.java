@@ -1,0 +1,215 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.storage.StorageException;
+import io.raftoral.workflow.EffectProgress;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Replicates the progress reports of a running side effect and enforces its heartbeat timeout. Reports are stored
+ * outside the journal: workflow code never sees them, only later attempts of the same effect do.
+ */
+public final class ProgressReporter implements EffectProgress, CommitGuard {
+  /** How long reports are coalesced before the latest one is sent. */
+  static final long COALESCE_MS = 100;
+
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  private static final Logger LOG = QueuedLog.of(ProgressReporter.class);
+
+  private final ShortLock lock = ShortLock.outer();
+  private final RunContext context;
+  private final Branch branch;
+  private final long epoch;
+  private final long firstAttemptPosition;
+
+  // Guarded by the lock.
+  private byte @Nullable [] latest;
+  private boolean finished;
+  private long reportedNanos;
+
+  /** Whether a report could not be encoded. The warning is logged only once. */
+  private boolean dropLogged;
+
+  /** Whether a report has yet to be proposed. Written under the lock. */
+  private volatile boolean sendPending;
+
+  /**
+   * Whether the heartbeat timeout has expired. Read without the lock, because readers hold the run's lock, for which
+   * the holder of this lock may be waiting.
+   */
+  private volatile boolean heartbeatTimedOut;
+
+  /**
+   * Whether the workflow has abandoned the effect. Written without the lock, because the writer holds locks for which
+   * the holder of this lock may be waiting.
+   */
+  private volatile boolean abandoned;
+
+  /**
+   * Creates the progress of an attempt that has not reported yet.
+   *
+   * @param epoch the term or epoch in which the attempt runs
+   * @param firstAttemptPosition the position of the effect's first attempt, which identifies the effect
+   */
+  ProgressReporter(RunContext context, Branch branch, long epoch, long firstAttemptPosition) {
+    this.context = context;
+    this.branch = branch;
+    this.epoch = epoch;
+    this.firstAttemptPosition = firstAttemptPosition;
+    reportedNanos = runtime().nanoTime();
+  }
+
+  private EngineRuntime runtime() {
+    return context.services().runtime();
+  }
+
+  @Override
+  public void report(Object progress) {
+    Type type = progress == null ? Void.class : progress.getClass();
+    Result encoded = encrypt(context.encodeResult("the progress of an effect", type, progress));
+    try (ShortLock _ = lock.hold()) {
+      reportedNanos = runtime().nanoTime();
+      if (!(encoded instanceof Result.Value value)) {
+        // Throwing would abort the effect in the middle of its work, and a retry would repeat that work.
+        if (!dropLogged) {
+          dropLogged = true;
+          LOG.warn("{}; the report is dropped, and a retry will see the previous one", context.services().redact((Result.Failure) encoded).message());
+        }
+        return;
+      }
+      latest = value.json();
+      if (!sendPending && !finished) {
+        sendPending = true;
+        var _ = runtime().schedule(COALESCE_MS, this::send);
+      }
+    }
+  }
+
+  private Result encrypt(Result encoded) {
+    try {
+      return encoded instanceof Result.Value value ? new Result.Value(context.services().seal(value.json())) : encoded;
+    } catch (PayloadException withoutKey) {
+      return Result.Failure.of(withoutKey);
+    }
+  }
+
+  private void send() {
+    if (!sendPending) {
+      return;
+    }
+    // Read before the check for abandonment, after which the position may be another attempt's. Also read before
+    // taking the lock: timers wait for that lock, and this call waits for the run's.
+    long position = branch.journal().nextPosition();
+    try (ShortLock _ = lock.hold()) {
+      byte[] json = latest;
+      if (sendPending && json != null && !abandoned) {
+        // If the command is lost, a retry resumes from an earlier report.
+        context.services().propose(new Command.Progress(
+                        context.services().clock().nowMs(),
+                        context.info().run(),
+                        context.info().slot(),
+                        branch.path(),
+                        epoch,
+                        position,
+                        firstAttemptPosition,
+                        json));
+        sendPending = false;
+      }
+    }
+  }
+
+  @Override
+  public <P> Optional<P> last(Class<P> type) {
+    return read(type);
+  }
+
+  @Override
+  public <P> Optional<P> last(TypeRef<P> type) {
+    return read(type.type());
+  }
+
+  @SuppressWarnings("unchecked") // the value was read as this type
+  private <P> Optional<P> read(Type type) {
+    byte @Nullable [] json;
+    try (ShortLock _ = lock.hold()) {
+      json = latest;
+    }
+    if (json == null) {
+      try {
+        json = context.services().reader().progress(context.info(), branch.path(), firstAttemptPosition);
+      } catch (StorageException failed) {
+        // A thread started by the body is not recognized as the branch's, so the failure is reported explicitly.
+        throw branch.abortOnReadFailure(failed);
+      }
+    }
+    if (json == null) {
+      return Optional.empty();
+    }
+    byte[] opened;
+    try {
+      opened = context.services().config().envelopes().open("the progress of an effect", json);
+    } catch (PayloadException withoutKey) {
+      // As if the report had been lost.
+      LOG.warn("{}; the effect restarts without its saved progress", withoutKey.getMessage());
+      return Optional.empty();
+    }
+    return Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, opened));
+  }
+
+  @Override
+  public boolean beginCommit(Duration grace) {
+    return branch.effects().beginCommit(this, RunContext.saturatedMs(grace));
+  }
+
+  @Override
+  public void endCommit(boolean committed) {
+    branch.effects().endCommit(this, committed);
+  }
+
+  /** Calls {@code late} if no progress is reported for {@code silenceMs}. */
+  void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
+    try (ShortLock _ = lock.hold()) {
+      if (timeoutMs == EffectCall.NO_LIMIT || finished) {
+        return;
+      }
+      long elapsedMs = (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
+      if (elapsedMs >= timeoutMs) {
+        heartbeatTimedOut = true;
+        onTimeout.run();
+      } else {
+        var _ = runtime().schedule(timeoutMs - elapsedMs, () -> watchHeartbeat(timeoutMs, onTimeout));
+      }
+    }
+  }
+
+  /** Returns whether the effect was interrupted because its heartbeat timeout expired. */
+  boolean heartbeatTimedOut() {
+    return heartbeatTimedOut;
+  }
+
+  /** Ignores all further reports, because the workflow has stopped waiting for the effect. */
+  public void abandon() {
+    abandoned = true;
+  }
+
+  /** Sends the pending report of a finished effect, so that it precedes the outcome. */
+  void end() {
+    try (ShortLock _ = lock.hold()) {
+      finished = true;
+    }
+    send();
+  }
+}

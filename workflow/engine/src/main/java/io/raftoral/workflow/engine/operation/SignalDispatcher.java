@@ -1,0 +1,288 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.engine.cluster.WorkflowTypes;
+import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Delivers signals and updates to workflow code.
+ *
+ * <p>Messages wait in the run's inbox in arrival order. A branch takes one when it waits or polls, and records that as
+ * an outcome, so every replica takes the same message at the same position. Handlers run at these points too, on the
+ * branch's own thread, whatever the branch is waiting for. Their assignments follow in the journal.
+ */
+final class SignalDispatcher {
+  private static final Logger LOG = QueuedLog.of(SignalDispatcher.class);
+
+  private final RunContext context;
+
+  SignalDispatcher(RunContext context) {
+    this.context = context;
+  }
+
+  // -------------------------------------------------------------------------------------------- handlers
+
+  @SuppressWarnings("unchecked") // the argument is decoded as this type
+  <T extends @Nullable Object> void onSignal(String signal, Type type, Consumer<T> handler) {
+    registerHandler(
+        signal,
+        new BranchScope.Handler(
+            false,
+            type,
+            Void.class,
+            argument -> {},
+            argument -> {
+              handler.accept((T) argument);
+              return null;
+            }));
+    seenMessages().recordSignal(signal, type);
+  }
+
+  @SuppressWarnings({"unchecked", "NullAway"}) // the types match the handler; null only if A may be
+  <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
+      String update,
+      Type argument,
+      Type result,
+      Consumer<A> validator,
+      Function<A, R> handler) {
+    registerHandler(
+        update,
+        new BranchScope.Handler(
+            true, argument, result, value -> validator.accept((A) value), value -> handler.apply((A) value)));
+    seenMessages().recordUpdate(update, argument);
+  }
+
+  private WorkflowTypes.SeenMessages seenMessages() {
+    return context.services().capabilities().types().seenMessages(context.info());
+  }
+
+  private void registerHandler(String name, BranchScope.Handler handler) {
+    RunContext.checkName("signal", name);
+    BranchScope scope = context.branch().scope();
+    if (scope.isHandled(name)) {
+      throw new IllegalArgumentException(
+          "signal or update " + name + " of " + context.info().workflowId() + " has a handler already");
+    }
+    scope.registerHandler(name, handler);
+  }
+
+  /** Calls the handler of a received signal or update, on the current branch's thread. */
+  void handle(Outcome.Received received) {
+    InboxEntry entry = received.entry();
+    if (!received.decodeError().isEmpty()) {
+      return;
+    }
+    BranchScope scope = context.branch().scope();
+    BranchScope.Handler handler = scope.handler(entry.name());
+    if (handler == null) {
+      throw new IllegalStateException("no handler is registered for " + entry.name());
+    }
+    Result result;
+    scope.runningHandler = entry.name();
+    try {
+      Object argument = deliver(entry, handler.argument());
+      if (entry.update()) {
+        handler.validator().accept(argument);
+      }
+      Object made = handler.code().apply(argument);
+      result = context.encodeResult("the answer to update " + entry.name(), handler.result(), made);
+      if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
+        // Must not be mistaken for a rejection: the handler's changes remain.
+        String message = lost.message() + "; the update was carried out";
+        result = new Result.Failure(lost.type(), message, lost.supertypes(), lost.origin());
+      }
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (PayloadException malformed) {
+      // Client input must not fail the run. In the first format, neither does a value that the handler produces.
+      if (!entry.update() && context.info().format() != Format.FIRST) {
+        throw malformed;
+      }
+      result = context.toFailure(malformed);
+    } catch (Throwable thrown) {
+      if (!entry.update()) {
+        throw thrown;
+      }
+      result = context.toFailure(thrown);
+    } finally {
+      scope.runningHandler = null;
+    }
+    if (entry.update()) {
+      Result answer = result;
+      context.branch().perform(
+          new Operation.UpdateResponse(entry.requestId(), answer),
+          () -> {
+            if (answer instanceof Result.Failure failure) {
+              context.services().logRejection("update " + entry.name() + " of " + context.info().workflowId(), failure);
+            }
+            return new Outcome.Answered(entry.requestId(), answer);
+          });
+    }
+  }
+
+  /**
+   * Returns the outcome of taking a signal or update from the inbox. Client input must not fail the run, so a signal
+   * that cannot be decoded is consumed and ignored. The active replica records the error, so that all replicas agree
+   * and operators can find it.
+   *
+   * @param type the type to which the value will be decoded
+   */
+  Outcome.Received receivedOutcome(InboxEntry entry, Type type) {
+    if (!entry.update()) {
+      try {
+        var _ = decode(entry, type);
+      } catch (PayloadException malformed) {
+        LOG.warn(
+            "signal {} of {} is ignored: {}",
+            entry.name(),
+            context.info().workflowId(),
+            context.services().redact(malformed).getMessage());
+        if (context.info().format() != Format.FIRST) {
+          return new Outcome.Received(entry, Result.Failure.of(malformed).message());
+        }
+      } catch (Throwable failed) {
+        // Thrown by the value's own code. It fails the run on every replica when the value is delivered.
+        return new Outcome.Received(entry);
+      }
+    }
+    return new Outcome.Received(entry);
+  }
+
+  /** Returns the argument type of the entry's handler, or {@code Object} if it has none. */
+  Type handlerArgumentType(InboxEntry entry) {
+    BranchScope.Handler handler = context.branch().scope().handler(entry.name());
+    return handler == null ? Object.class : handler.argument();
+  }
+
+  /** Decodes a value for the workflow's code, which may keep it. */
+  private @Nullable Object deliver(InboxEntry entry, Type type) {
+    context.branch().incarnation().chargeJsonBytes(entry.value().length);
+    return decode(entry, type);
+  }
+
+  private @Nullable Object decode(InboxEntry entry, Type type) {
+    String what = "the value of signal " + entry.name();
+    byte[] json = context.decrypt(what, entry.value());
+    if (entry.strict()) {
+      context.payloads().checkFields(what, type, json);
+    }
+    return context.payloads().decode(what, type, json);
+  }
+
+  /** Returns whether handlers may run while the current branch waits. */
+  boolean canRunHandlers() {
+    BranchScope scope = context.branch().scope();
+    return scope.runningHandler == null && !scope.handledNames().isEmpty();
+  }
+
+  /** Claims the oldest message with one of these names. Returns null if there is none or another branch was faster. */
+  @Nullable InboxEntry claimNext(Set<String> signals) {
+    InboxEntry entry = firstUnclaimed(each -> signals.contains(each.name()));
+    return entry != null && context.branch().incarnation().tryClaimSignal(entry.sequence()) ? entry : null;
+  }
+
+  /** Returns the oldest matching message that no branch has claimed, or null. */
+  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> wanted) {
+    Incarnation incarnation = context.branch().incarnation();
+    return incarnation.host().findSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  }
+
+  /** Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been notified yet. */
+  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> wanted) {
+    Incarnation incarnation = context.branch().incarnation();
+    return incarnation.host().findStoredSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  }
+
+  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // read as T; null only if T may be
+  <T extends @Nullable Object> T receive(String signal, Type type) {
+    return (T) awaitValue(signal, type, BranchWaits.NO_TIMER).map(Value::value).orElse(null);
+  }
+
+  @SuppressWarnings("unchecked") // the value was read as this type
+  <T> Optional<T> receive(String signal, Type type, long deadlineMs) {
+    Optional<Value> came = awaitValue(signal, type, deadlineMs);
+    return came.isEmpty() ? Optional.empty() : Optional.ofNullable((T) came.get().value());
+  }
+
+  /** Wraps a signal value, which may be null. */
+  private record Value(@Nullable Object value) {}
+
+  private Optional<Value> awaitValue(String signal, Type type, long deadlineMs) {
+    checkReceivable(signal);
+    seenMessages().recordSignal(signal, type);
+    while (true) {
+      Outcome outcome = context.waits().awaitSignal(signal, type, deadlineMs);
+      if (!(outcome instanceof Outcome.Received received)) {
+        return Optional.empty();
+      }
+      Optional<Value> value = read(received, type);
+      if (value.isPresent()) {
+        return value;
+      }
+    }
+  }
+
+  /** Decodes a received signal. Returns empty if it is unreadable; the run then continues as if it had not arrived. */
+  private Optional<Value> read(Outcome.Received received, Type type) {
+    if (!received.decodeError().isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(new Value(deliver(received.entry(), type)));
+    } catch (PayloadException malformed) {
+      // Already reported when the signal was taken from the inbox.
+      return Optional.empty();
+    }
+  }
+
+  @SuppressWarnings("unchecked") // the value was read as this type
+  <T> Optional<T> poll(String signal, Type type) {
+    checkReceivable(signal);
+    seenMessages().recordSignal(signal, type);
+    while (true) {
+      Outcome outcome = context.branch().perform(new Operation.Poll(signal), () -> pollInbox(signal, type));
+      if (!(outcome instanceof Outcome.Received received)) {
+        return Optional.empty();
+      }
+      Optional<Value> value = read(received, type);
+      if (value.isPresent()) {
+        return Optional.ofNullable((T) value.get().value());
+      }
+    }
+  }
+
+  private Outcome pollInbox(String signal, Type type) {
+    while (true) {
+      InboxEntry entry = firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
+      if (entry == null) {
+        return new Outcome.NothingReceived(signal);
+      }
+      if (context.branch().incarnation().tryClaimSignal(entry.sequence())) {
+        return receivedOutcome(entry, type);
+      }
+    }
+  }
+
+  private void checkReceivable(String signal) {
+    RunContext.checkName("signal", signal);
+    if (context.branch().scope().isHandled(signal)) {
+      throw new IllegalStateException(
+          "signal " + signal + " of " + context.info().workflowId() + " has a handler; it cannot be received as well");
+    }
+  }
+}

@@ -1,0 +1,493 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.operation.ProgressReporter;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Tracks the side effect that a branch is running, and the branch's right to run an at-most-once effect.
+ *
+ * <p>All state is guarded by the run's lock. The methods of the first section are called on the branch's thread.
+ */
+public final class BranchEffects {
+  /** How long an interrupted effect has to return before the workflow abandons it. */
+  static final long ABANDON_AFTER_MS = 250;
+
+  /** The delay before another try to abandon an effect, if too many are abandoned already. */
+  private static final long ABANDON_RETRY_MS = 1_000;
+
+  private static final Logger LOG = QueuedLog.of(BranchEffects.class);
+
+  private final RunHost host;
+  private final RunServices services;
+  private final Branch branch;
+
+  private ExecutionRight executionRight = ExecutionRight.NONE;
+
+  /** The position of the effect to which the execution right applies; 0 if none was ever requested. */
+  private long executionRightPosition;
+
+  /** The position of the outcome of the most recently started effect. */
+  private long lastEffectPosition;
+
+  private @Nullable RunningEffect running;
+
+  /** The queue permit that the next effect is waiting for, or null. */
+  private EffectPermits.@Nullable PermitRequest awaitedPermit;
+
+  /** The state of the right to run an at-most-once effect. */
+  private enum ExecutionRight {
+    NONE,
+    PROPOSED,
+    HELD,
+    /** The effect has started and must not run again, even if an error prevented its outcome from being recorded. */
+    USED
+  }
+
+  /** An effect in flight. */
+  public static final class RunningEffect {
+    private final String name;
+    private final boolean cancellable;
+    private final long timeoutMs;
+    private final ProgressReporter progress;
+
+    /**
+     * Supplies the outcome to record if the effect times out and does not return; null if the next incarnation
+     * determines the outcome.
+     */
+    private final @Nullable Supplier<Outcome> timeoutOutcome;
+
+    /** The effect's own thread; null if it runs on the branch's thread. */
+    private EngineRuntime.@Nullable EngineThread thread;
+
+    /** The start time and the deadline. */
+    private Operation.@Nullable Span span;
+
+    /** The queue permit to release when the body returns; null if there is none. */
+    private final EffectPermits.@Nullable PermitRequest permit;
+
+    private long token;
+    private volatile boolean finished;
+    private boolean timedOut;
+    private boolean cancelled;
+
+    /** Whether the workflow stopped waiting for the effect while the body was still running. */
+    private boolean abandoned;
+
+    private boolean returned;
+
+    /** By how long an interrupt may be deferred while the body commits a transaction; null if no commit is in flight. */
+    private @Nullable Long commitGraceMs;
+
+    private boolean interruptDeferred;
+    private boolean committed;
+
+    private RunningEffect(
+        String name,
+        boolean cancellable,
+        long timeoutMs,
+        ProgressReporter progress,
+        @Nullable Supplier<Outcome> timeoutOutcome,
+        EffectPermits.@Nullable PermitRequest permit) {
+      this.permit = permit;
+      this.name = name;
+      this.cancellable = cancellable;
+      this.timeoutMs = timeoutMs;
+      this.progress = progress;
+      this.timeoutOutcome = timeoutOutcome;
+    }
+
+    /** Returns the fencing token. */
+    public long token() {
+      return token;
+    }
+
+    /** Returns whether the branch has stopped waiting for the body to return. */
+    public boolean isAbandoned() {
+      return abandoned;
+    }
+
+    /** Returns whether the effect's own thread has ended or the effect was abandoned. Any thread. */
+    public boolean isFinished() {
+      return finished;
+    }
+
+    public boolean timedOut() {
+      return timedOut;
+    }
+
+    /** Whether the body has committed a transaction while the workflow was still waiting for it. */
+    public boolean committedInTime() {
+      return committed && !abandoned;
+    }
+
+    /** Returns whether the effect was interrupted because its branch was cancelled. */
+    public boolean cancelled() {
+      return cancelled;
+    }
+  }
+
+  BranchEffects(RunHost host, RunServices services, Branch branch) {
+    this.host = host;
+    this.services = services;
+    this.branch = branch;
+  }
+
+  // -------------------------------------------------------------------------------- on the branch's thread
+
+  /**
+   * Waits for the right to run an at-most-once effect. Rule <b>At most once</b>: only the incarnation that proposed
+   * the intent may run the effect, once, after the intent has been applied. The rule does not depend on clocks.
+   *
+   * @return false if another incarnation holds the right, so the outcome is unknown
+   */
+  public boolean acquireExecutionRight() {
+    branch.parkUntil(this::tryResolveRight);
+    return rightAtNextPosition() == ExecutionRight.HELD;
+  }
+
+  /** Returns the state of the execution right for the branch's next position. */
+  private ExecutionRight rightAtNextPosition() {
+    return executionRightPosition == branch.journal().position() + 1 ? executionRight : ExecutionRight.NONE;
+  }
+
+  private boolean tryResolveRight() {
+    return switch (rightAtNextPosition()) {
+      case NONE -> {
+        if (branch.journal().hasIntent()) {
+          yield true;
+        }
+        long next = branch.journal().position() + 1;
+        if (!services.effectGuard().tryMarkReadyForHandoff(branch) && services.effectGuard().admitsAtMostOnce(branch) && branch.journal().tryProposeIntent(next)) {
+          executionRight = ExecutionRight.PROPOSED;
+          executionRightPosition = next;
+        }
+        yield false;
+      }
+      case PROPOSED -> false;
+      case HELD -> branch.journal().allConfirmed();
+      case USED -> true;
+    };
+  }
+
+  /**
+   * Waits for the lease and registers an effect as running. All earlier outcomes must be committed.
+   *
+   * @param name describes the effect in log messages
+   * @param cancellable whether cancelling the branch interrupts the effect
+   * @param timeoutMs the timeout, or {@code EffectCall.NO_LIMIT}
+   * @param timeoutOutcome supplies the outcome to record if the effect times out and its body keeps this thread; null if the
+   *     next incarnation determines the outcome
+   * @param permit the queue permit to release when the body returns; null if none is needed
+   */
+  public RunningEffect begin(
+      String name,
+      boolean cancellable,
+      long timeoutMs,
+      ProgressReporter progress,
+      @Nullable Supplier<Outcome> timeoutOutcome,
+      EffectPermits.@Nullable PermitRequest permit) {
+    RunningEffect effect = new RunningEffect(name, cancellable, timeoutMs, progress, timeoutOutcome, permit);
+    branch.parkUntil(() -> tryBegin(effect));
+    return effect;
+  }
+
+  /** Records the queue permit that the next effect is waiting for; null clears it. */
+  public void setAwaitedPermit(EffectPermits.@Nullable PermitRequest permit) {
+    try (ShortLock _ = host.hold()) {
+      awaitedPermit = permit;
+    }
+  }
+
+  private boolean tryBegin(RunningEffect effect) {
+    // Read on every try, because other tokens grow during the wait. Read before the lease check, because a token read
+    // afterwards could be the next owner's.
+    long token = services.ownership().fencingToken(epoch());
+    if (effect.permit != null && !effect.permit.isSafeToStart()
+        || !isInFlight() && (services.effectGuard().isDrainingAll() || services.effectGuard().tryMarkReadyForHandoff(branch))
+        || !services.effectGuard().tryStart(branch, epoch())) {
+      return false;
+    }
+    if (effect.permit != null) {
+      effect.permit.markStarted();
+    }
+    effect.token = branch.incarnation().beginEffect(token);
+    effect.span = Operation.Span.of(services.clock().nowMs(), effect.timeoutMs);
+    running = effect;
+    lastEffectPosition = branch.journal().position() + 1;
+    if (executionRight == ExecutionRight.HELD) {
+      executionRight = ExecutionRight.USED;
+    }
+    interruptIfCancelled();
+    return true;
+  }
+
+  /** Runs a started effect on a separate thread, and wakes the branch when it has finished. */
+  public void runOnSeparateThread(RunningEffect effect, String name, boolean platform, Runnable body) {
+    Runnable task =
+        () -> {
+          if (isStillAwaited(effect)) {
+            branch.runInContext(body);
+          } else {
+            onBodyReturned(effect, false);
+          }
+          try (ShortLock _ = host.hold()) {
+            effect.finished = true;
+            branch.wakeUp();
+          }
+        };
+    try (ShortLock _ = host.hold()) {
+      effect.thread = platform ? services.runtime().spawnPlatform(name, task) : services.runtime().spawn(name, task);
+      if (effect.cancelled || effect.timedOut) {
+        effect.thread.interrupt();
+        clearInterrupt();
+      }
+    }
+  }
+
+  /**
+   * Returns whether the workflow still waits for the effect. A busy machine may take so long to start the thread that
+   * another node owns the run by then.
+   */
+  private boolean isStillAwaited(RunningEffect effect) {
+    try (ShortLock _ = host.hold()) {
+      return !effect.abandoned;
+    }
+  }
+
+  /**
+   * Records that the body has returned, and releases its queue permit. Any thread.
+   *
+   * @param failed whether the body threw; after an interrupt, the remote service may still be processing the call
+   */
+  public void onBodyReturned(RunningEffect effect, boolean failed) {
+    boolean cutShort;
+    try (ShortLock _ = host.hold()) {
+      cutShort = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
+      effect.returned = true;
+      if (effect.abandoned) {
+        services.effectGuard().onAbandonedReturned();
+      }
+    }
+    if (effect.permit != null && cutShort && effect.span != null) {
+      effect.permit.releaseAfterInterrupt(effect.span.sinceMs());
+    } else if (effect.permit != null) {
+      effect.permit.passOnOrRelease();
+    }
+  }
+
+  /** Returns the epoch of the run's slot, or the leader's term if the cluster has no owners. */
+  public long epoch() {
+    try (ShortLock _ = host.hold()) {
+      return branch.journal().author().epoch();
+    }
+  }
+
+  /** Ends the running effect. Afterwards this thread receives no more interrupts meant for the effect. */
+  public void end() {
+    try (ShortLock _ = host.hold()) {
+      running = null;
+      branch.incarnation().endEffect();
+      // Signals and updates handled during the effect have taken the preceding positions.
+      lastEffectPosition = branch.journal().position() + 1;
+      branch.markProgress();
+      services.effectGuard().unregister(branch);
+      clearInterrupt();
+      branch.incarnation().checkAlive();
+    }
+  }
+
+  /** An interrupt was meant for the effect, not for the workflow. */
+  private static void clearInterrupt() {
+    boolean ignored = Thread.interrupted();
+  }
+
+  // -------------------------------------------------------------------------------- under the run's lock
+
+  /**
+   * Returns whether this node has proposed the intent of an at-most-once effect whose outcome is not confirmed yet. No
+   * other node can know that outcome.
+   */
+  boolean hasUnconfirmedAtMostOnce() {
+    return !branch.journal().isConfirmed(executionRightPosition);
+  }
+
+  /** Returns whether an effect would be lost or repeated if another process resumed from the current journal. */
+  boolean isInFlight() {
+    return running != null || hasUnconfirmedAtMostOnce() || !branch.journal().isConfirmed(lastEffectPosition);
+  }
+
+  /** Returns the queue permit that the next effect is waiting for, or null. */
+  public EffectPermits.@Nullable PermitRequest awaitedPermit() {
+    return awaitedPermit;
+  }
+
+  /** Returns the start time and deadline of the running effect, or null if none is running. */
+  public Operation.@Nullable Span span() {
+    return running == null ? null : running.span;
+  }
+
+  /** Returns the effect's own thread, or null if no effect is running or it runs on the branch's thread. */
+  EngineRuntime.@Nullable EngineThread effectThread() {
+    return running == null ? null : running.thread;
+  }
+
+  /** Whether an effect runs on the branch's thread. */
+  public boolean occupiesBranchThread() {
+    return running != null && running.thread == null;
+  }
+
+  private void interrupt(RunningEffect effect) {
+    if (effect.thread == null) {
+      branch.interrupt();
+    } else {
+      effect.thread.interrupt();
+    }
+  }
+
+  /** Called when this incarnation's intent has been applied. */
+  void onIntentApplied() {
+    executionRight = ExecutionRight.HELD;
+  }
+
+  /** Called when the lease has ended or leadership is being transferred. Does nothing if no effect is running. */
+  void onLeaseLost() {
+    try (ShortLock _ = host.hold()) {
+      if (running != null) {
+        branch.incarnation().onLeaseLost();
+      }
+    }
+  }
+
+  /** Interrupts an effect that has exceeded its timeout, if it is still running. */
+  public void onTimeout(RunningEffect effect) {
+    try (ShortLock _ = host.hold()) {
+      if (running == effect && !effect.timedOut) {
+        effect.timedOut = true;
+        stop(effect);
+      }
+    }
+  }
+
+  /** Interrupts the running effect if this branch has a cancellation that has not been delivered yet. */
+  void interruptIfCancelled() {
+    try (ShortLock _ = host.hold()) {
+      if (running != null && running.cancellable && !running.cancelled && branch.scope().pendingCancel() != null) {
+        running.cancelled = true;
+        stop(running);
+      }
+    }
+  }
+
+  /** Interrupts an effect and abandons it if it does not return. A commit in flight defers both. */
+  private void stop(RunningEffect effect) {
+    if (effect.commitGraceMs == null) {
+      interrupt(effect);
+      scheduleAbandon(effect, ABANDON_AFTER_MS);
+    } else if (!effect.interruptDeferred) {
+      effect.interruptDeferred = true;
+      services.runtime().schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));
+    }
+  }
+
+  /** Implements {@link ProgressReporter#beginCommit} for the attempt that owns {@code progress}. Any thread. */
+  public boolean beginCommit(ProgressReporter progress, long graceMs) {
+    try (ShortLock _ = host.hold()) {
+      if (running == null || running.progress != progress || running.abandoned) {
+        return false;
+      }
+      running.commitGraceMs = graceMs;
+      return true;
+    }
+  }
+
+  /** Implements {@link ProgressReporter#endCommit} for the attempt that owns {@code progress}. Any thread. */
+  public void endCommit(ProgressReporter progress, boolean committed) {
+    try (ShortLock _ = host.hold()) {
+      RunningEffect effect = running;
+      if (effect == null || effect.progress != progress) {
+        return;
+      }
+      effect.committed |= committed;
+      effect.commitGraceMs = null;
+      if (effect.interruptDeferred && !effect.returned) {
+        effect.interruptDeferred = false;
+        stop(effect);
+      }
+    }
+  }
+
+  private void scheduleAbandon(RunningEffect effect, long delayMs) {
+    services.runtime().schedule(delayMs, () -> abandonIfStuck(effect));
+  }
+
+  /** Lets the branch continue without an effect that was interrupted and has not returned. */
+  private void abandonIfStuck(RunningEffect effect) {
+    try (ShortLock _ = host.hold()) {
+      if (running != effect || effect.returned || !host.isCurrent(branch.incarnation())) {
+        return;
+      }
+      if (effect.commitGraceMs != null) {
+        // The body ignored the interrupt and has started to commit since.
+        stop(effect);
+        return;
+      }
+      String id = host.info().workflowId();
+      if (!services.effectGuard().canAbandon()) {
+        LOG.warn(
+            "{} is blocked by {}, which ignores its interrupt: the limit of {} abandoned effects is reached",
+            id, effect.name, EffectGuard.MAX_ABANDONED);
+        scheduleAbandon(effect, ABANDON_RETRY_MS);
+        return;
+      }
+      LOG.warn("{} abandons {}, which has not returned after an interrupt", id, effect.name);
+      markAbandoned(effect);
+      if (effect.thread == null) {
+        // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the journal.
+        if (effect.timedOut && effect.timeoutOutcome != null) {
+          recordTimeoutOutcome(effect.timeoutOutcome.get());
+        }
+        host.discardAndRebuild("an effect does not end");
+      } else {
+        effect.finished = true;
+        branch.wakeUp();
+      }
+    }
+  }
+
+  private void recordTimeoutOutcome(Outcome late) {
+    try {
+      branch.journal().addToBatch(services.seal(late).encode());
+      branch.journal().flush();
+    } catch (PayloadException withoutKey) {
+      LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
+    }
+  }
+
+  private void markAbandoned(RunningEffect effect) {
+    if (!effect.abandoned && !effect.returned) {
+      effect.abandoned = true;
+      effect.progress.abandon();
+      services.effectGuard().onAbandoned();
+      if (effect.thread != null) {
+        effect.thread.discard(false);
+      }
+    }
+  }
+
+  /** Abandons and interrupts the running effect, if there is one. */
+  void abort() {
+    services.effectGuard().unregister(branch);
+    if (running != null) {
+      markAbandoned(running);
+      interrupt(running);
+    }
+  }
+}

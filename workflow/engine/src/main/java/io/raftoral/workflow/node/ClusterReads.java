@@ -1,0 +1,236 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.node.ClusterMember;
+import io.raftoral.raft.driver.StateMachine.RoleChange;
+import io.raftoral.raft.message.Message;
+import io.raftoral.workflow.ClusterStatus;
+import io.raftoral.workflow.NodeStatus;
+import io.raftoral.workflow.RunPage;
+import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.SearchConditions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves reads that involve other nodes: those that the owner or leader answers better, and those sent to all members.
+ */
+final class ClusterReads {
+  /** How long a node has to respond before it is reported as unreachable. */
+  private static final long NODE_TIMEOUT_MS = 3_000;
+
+  /** How long a status request waits for the state digest. Less than nodes wait for each other's status. */
+  private static final long DIGEST_TIMEOUT_MS = 1_000;
+
+  /** How long this node waits to catch up on membership changes. */
+  private static final long CATCH_UP_TIMEOUT_MS = 500;
+
+  private final Replica replica;
+  private final Members members;
+
+  private final Executor workers;
+
+  /** The digest computation in flight. Concurrent callers share it because it reads the whole state. */
+  private final AtomicReference<@Nullable CompletableFuture<StateImage.Digest>> digestInFlight = new AtomicReference<>();
+
+  /** The latest digest; empty until the first one is computed. */
+  private volatile StateImage.Digest lastDigest = new StateImage.Digest(0, "");
+
+  /** Creates the reader; {@code workers} may block on the disk. */
+  ClusterReads(Replica replica, Members members, Executor workers) {
+    this.replica = replica;
+    this.members = members;
+    this.workers = workers;
+  }
+
+  /**
+   * Forwards a read about what runs are doing to the owner or leader. A shadow usually waits at the same point as the
+   * owner's replica, but it cannot tell whether that replica is progressing, and a blocked shadow would report its own
+   * problem.
+   *
+   * @param local this node's response, which is used if the other node has no better one
+   * @return {@code localStatus}, or null if the request was forwarded and is completed asynchronously
+   */
+  @Nullable Answer forwardIfBetterInformed(Request.Read request, Answer local, RequestServer.PendingRequest pending) {
+    if (reportsOldCodeUnused(request, local)) {
+      Futures.whenDone(confirmOldCodeUnused(request, local, pending.deadline()), pending.answer()::complete, failure -> pending.answer().complete(local));
+      return null;
+    }
+    RoleChange role = replica.role();
+    long best = request instanceof Request.Describe describe ? replica.owner(describe.workflowId()) : role.leader();
+    if (best == members.self().id() || best == Message.NOBODY || !needsAuthoritativeView(request, local)) {
+      return local;
+    }
+    // Half of the time is reserved for falling back to the local response.
+    Futures.whenDone(
+        members.request(best, request, pending.deadline().leftMs() / 2),
+        response -> pending.answer().complete(response instanceof Answer.Refused || isFromOlderRelease(response, local) ? local : response),
+        failure -> pending.answer().complete(local));
+    return null;
+  }
+
+  private static boolean reportsOldCodeUnused(Request.Read request, Answer local) {
+    return switch (request) {
+      case Request.ListRuns list -> SearchConditions.asksForChange(list.filter()) && local instanceof Answer.Listed listed && isEmpty(listed.page());
+      case Request.Search search ->
+          SearchConditions.asksForChange(search.search().filter()) && local instanceof Answer.Matches found && found.page().matches().isEmpty()
+              && found.page().nextPageToken().isEmpty();
+      default -> false;
+    };
+  }
+
+  private static boolean isEmpty(RunPage page) {
+    return page.runs().isEmpty() && page.nextPageToken().isEmpty();
+  }
+
+  /**
+   * Confirms with all nodes that no run needs the old code of a change. A node that still has the older code would let
+   * more runs pass the changed point, and only some nodes have the code of certain runs.
+   *
+   * @return the response of a node that disagrees, or {@code localStatus} if none does
+   */
+  private CompletableFuture<Answer> confirmOldCodeUnused(Request.Read request, Answer local, Deadline deadline) {
+    return requestFromAll(CompletableFuture.completedFuture(local), request, deadline, answer -> answer, member -> local)
+        .thenApply(all -> all.stream().filter(answer -> !reportsOldCodeUnused(request, answer)).findFirst().orElse(local));
+  }
+
+  /** Forwards a query to the workflow's owner if this node lacks the code. Returns whether it was forwarded. */
+  boolean forwardIfCodeMissing(Request.Query query, RequestServer.PendingRequest pending) {
+    long owner = replica.lacksCode(query.workflowId()) ? replica.owner(query.workflowId()) : Message.NOBODY;
+    if (owner == members.self().id() || owner == Message.NOBODY) {
+      return false;
+    }
+    Futures.whenDone(
+        members.request(owner, query, pending.deadline().leftMs()),
+        pending.answer()::complete,
+        failure -> pending.answer().complete(RequestThreads.refusal(failure)));
+    return true;
+  }
+
+  private static boolean needsAuthoritativeView(Request.Read request, Answer local) {
+    return request instanceof Request.ListRuns list && list.filter().stuckFor() != null
+        || local instanceof Answer.Described described && described.description().summary().endedAt() == null;
+  }
+
+  /** Whether the remote response comes from an older release that does not report activities. */
+  private static boolean isFromOlderRelease(Answer response, Answer local) {
+    return response instanceof Answer.Described leaders
+        && local instanceof Answer.Described mine
+        && leaders.description().summary().endedAt() == null
+        && leaders.description().activities().isEmpty()
+        && !mine.description().activities().isEmpty();
+  }
+
+  /** Returns every node's replica of a run, ordered by node name; {@code localStatus} is this node's. */
+  CompletableFuture<List<RunReplica>> replicas(Request.Replicas request, RunReplica local, Deadline deadline) {
+    return requestFromAll(
+        CompletableFuture.completedFuture(local),
+        request,
+        deadline,
+        answer -> answer instanceof Answer.Replicas one && one.replicas().size() == 1 ? one.replicas().getFirst() : null,
+        member -> new RunReplica(member.name(), RunReplica.State.UNREACHABLE, null));
+  }
+
+  /**
+   * Returns this node's status without contacting other nodes.
+   *
+   * @param brief whether to reuse the last digest, regardless of its age
+   */
+  CompletableFuture<NodeStatus> localStatus(boolean brief) {
+    return brief ? replica.status(lastDigest) : digest().thenCompose(replica::status);
+  }
+
+  /** Computes the state digest, falling back to the previous one after {@link #DIGEST_TIMEOUT_MS}. */
+  private CompletableFuture<StateImage.Digest> digest() {
+    CompletableFuture<StateImage.Digest> running = new CompletableFuture<>();
+    CompletableFuture<StateImage.Digest> before = digestInFlight.compareAndExchange(null, running);
+    if (before == null) {
+      Futures.whenEnded(running, () -> digestInFlight.set(null));
+      try {
+        workers.execute(() -> digest(running));
+      } catch (RejectedExecutionException e) {
+        running.completeExceptionally(e);
+      }
+    }
+    return (before == null ? running : before).copy().completeOnTimeout(lastDigest, DIGEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void digest(CompletableFuture<StateImage.Digest> running) {
+    try {
+      lastDigest = replica.digest();
+      running.complete(lastDigest);
+    } catch (RuntimeException e) {
+      running.completeExceptionally(e);
+    }
+  }
+
+  /**
+   * Returns the status of all nodes, ordered by name. Nodes that do not respond in time are listed as unreachable. A
+   * read barrier ensures that a client sees its own membership changes on any node. If no leader is reachable, the
+   * local member list is used.
+   */
+  CompletableFuture<ClusterStatus> clusterStatus(boolean brief, Deadline deadline) {
+    long patienceMs = Math.max(1, Math.min(CATCH_UP_TIMEOUT_MS, deadline.leftMs() / 4));
+    return replica
+        .readBarrier()
+        .completeOnTimeout(null, patienceMs, TimeUnit.MILLISECONDS)
+        .handle((caughtUp, failure) -> brief)
+        .thenCompose(
+            quick ->
+                requestFromAll(
+                    localStatus(quick),
+                    new Request.AskNode(brief),
+                    deadline,
+                    answer -> answer instanceof Answer.Node node ? node.status() : null,
+                    ClusterReads::unreachable))
+        .thenApply(nodes -> new ClusterStatus(members.cluster(), nodes, replica.clusterId()));
+  }
+
+  private static NodeStatus unreachable(ClusterMember member) {
+    return new NodeStatus(
+        member.name(), member.address().toString(), false, "", 0, null, false, 0, 0, 0, "", 0, 0);
+  }
+
+  /**
+   * Sends a request to all members in parallel.
+   *
+   * @param local this node's result
+   * @param read converts a response; returns null if the response is unexpected
+   * @param missing supplies the result for a node without a usable response
+   */
+  private <T> CompletableFuture<List<T>> requestFromAll(
+      CompletableFuture<T> local,
+      Request request,
+      Deadline deadline,
+      Function<Answer, @Nullable T> read,
+      Function<ClusterMember, T> missing) {
+    // A quarter of the time is reserved for returning the response to the client.
+    long timeoutMs = Math.max(1, Math.min(NODE_TIMEOUT_MS, deadline.leftMs() * 3 / 4));
+    List<CompletableFuture<T>> responses = new ArrayList<>();
+    for (ClusterMember member : members.all()) {
+      CompletableFuture<T> response =
+          members.isSelf(member)
+              ? local
+              : members
+                  .request(member.id(), request, timeoutMs)
+                  .thenApply(answer -> Objects.requireNonNullElseGet(read.apply(answer), () -> missing.apply(member)));
+      responses.add(
+          response.completeOnTimeout(missing.apply(member), timeoutMs, TimeUnit.MILLISECONDS)
+              .exceptionally(failure -> missing.apply(member)));
+    }
+    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+        .thenApply(done -> responses.stream().map(CompletableFuture::join).toList());
+  }
+}

@@ -1,0 +1,285 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.node.MemberChanges;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.StateMachine.RoleChange;
+import io.raftoral.raft.message.Message;
+import io.raftoral.storage.DataDirectory;
+import io.raftoral.transport.NettyTransport;
+import io.raftoral.transport.NodeCondition;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Monitors this node's free disk space and reports it to the other nodes. On the leader it also follows the
+ * {@link LowDiskAction}. It has its own thread, so that a hanging disk delays nothing else.
+ */
+final class DiskSpaceMonitor implements AutoCloseable {
+  /** A node with less free space than this should not lead: the write-ahead log alone may need this much. */
+  static final long LOW_SPACE_BYTES = 256 << 20;
+
+  /** On a small disk, the threshold is the disk size divided by this value, if that is lower. */
+  static final int LOW_SPACE_DIVISOR = 8;
+
+  /** Unlimited retention causes a warning when free space falls below the disk size divided by this value. */
+  static final int RETENTION_WARNING_DIVISOR = 4;
+
+  private static final long MIB = 1 << 20;
+  private static final Logger log = QueuedLog.of(DiskSpaceMonitor.class);
+  private static final long CHECK_INTERVAL_MS = 1_000;
+
+  private final DataDirectory directory;
+  private final NodeEnvironment.DiskSpace space;
+  private final Members members;
+  private final Group group;
+  private final WorkflowEngine engine;
+  private final NettyTransport transport;
+  private final boolean unlimitedRetention;
+  private final Thread thread;
+
+  private volatile NodeCondition condition = NodeCondition.SILENT;
+
+  /** Whether the disk is filling up while ended runs are kept forever. */
+  private volatile boolean needsRetention;
+
+  /** Whether the data directory was removed or replaced while the node was running. */
+  private volatile boolean gone;
+
+  /** Why this node rejects new workflows; null if it accepts them. */
+  private volatile @Nullable String refusal;
+
+  /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
+  private long transferredTerm;
+
+  /**
+   * Creates the monitor; {@link #start} starts it.
+   *
+   * @param unlimitedRetention whether ended runs are never deleted
+   */
+  DiskSpaceMonitor(
+      DataDirectory directory, NodeEnvironment.DiskSpace space, Members members, Group group, WorkflowEngine engine, NettyTransport transport,
+      boolean unlimitedRetention) {
+    this.directory = directory;
+    this.unlimitedRetention = unlimitedRetention;
+    this.space = space;
+    this.members = members;
+    this.group = group;
+    this.engine = engine;
+    this.transport = transport;
+    thread = Thread.ofPlatform().daemon().name(members.self().name() + "-disk").unstarted(this::run);
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  /** Returns the disk condition that this node reports to the others. */
+  NodeCondition condition() {
+    return condition;
+  }
+
+  /** Returns the current warnings for operators. */
+  List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    if (gone) {
+      warnings.add(directoryMissingWarning());
+    }
+    if (condition.diskLow()) {
+      warnings.add("only " + formatSize(condition.freeDiskBytes()) + " of disk left: the node stops when the disk is full");
+    }
+    if (needsRetention && !condition.diskLow()) {
+      warnings.add(retentionWarning());
+    }
+    String why = refusal;
+    if (why != null) {
+      warnings.add("new workflows are refused: " + why);
+    }
+    return warnings;
+  }
+
+  private String directoryMissingWarning() {
+    return "its data directory " + directory.path() + " was removed or replaced while the node was running, so its data will be lost when it stops:"
+        + " restart it if the other nodes are healthy; otherwise take a backup first";
+  }
+
+  private String retentionWarning() {
+    return "less than a quarter of the disk is left, " + formatSize(condition.freeDiskBytes()) + ", and runs that have ended are kept for"
+        + " ever, " + engine.status().endedRuns() + " so far: set a retention on every node";
+  }
+
+  private void run() {
+    try {
+      while (true) {
+        check();
+        Thread.sleep(CHECK_INTERVAL_MS);
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void check() throws InterruptedException {
+    measure();
+    transport.tell(condition);
+    // If workflows are shared among owners, a node that is low on disk space hands off its share.
+    engine.ownership().lease().setDrainReason("disk", condition.diskLow());
+    RoleChange role = engine.leadership().role();
+    if (!role.leads()) {
+      updateRefusal(engine.ownership().ownsAnyWorkflows() ? LowDiskAction.quorumRefusal(voters(), this::conditionOf, members::nameOf) : null);
+      return;
+    }
+    try {
+      CompletableFuture<Status> status = new CompletableFuture<>();
+      group.status(status::complete);
+      LowDiskAction advice =
+          LowDiskAction.of(condition, status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS), transport::condition, members::nameOf);
+      updateRefusal(advice.refusal());
+      // A leader does not transfer leadership until its engine is active.
+      if (advice.successor() != Message.NOBODY && transferredTerm != role.term() && engine.status().active()) {
+        transferredTerm = role.term();
+        log.warn(
+            "Node {} has only {} of disk left, and transfers leadership to {}, which has {}",
+            members.self().name(), formatSize(condition.freeDiskBytes()), members.nameOf(advice.successor()),
+            formatSize(transport.condition(advice.successor()).freeDiskBytes()));
+        engine.transferLeadership(advice.successor());
+      }
+    } catch (ExecutionException | TimeoutException | RaftoralException e) {
+      log.debug("Node {} could not complete its disk space check", members.self().name(), e);
+    }
+  }
+
+  private List<Long> voters() {
+    return engine.configuration().voters();
+  }
+
+  private NodeCondition conditionOf(long node) {
+    return node == members.self().id() ? condition : transport.condition(node);
+  }
+
+  private void measure() {
+    if (!gone && !directory.isThere()) {
+      gone = true;
+      log.error("Node {}: {}", members.self().name(), directoryMissingWarning());
+    }
+    boolean wasLow = condition.diskLow();
+    boolean neededRetention = needsRetention;
+    try {
+      NodeEnvironment.DiskUsage room = space.usage();
+      long low = Math.min(LOW_SPACE_BYTES, room.totalBytes() / LOW_SPACE_DIVISOR);
+      // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as space is freed.
+      condition = new NodeCondition(room.freeBytes(), room.freeBytes() < (wasLow ? low + low / 2 : low));
+      needsRetention =
+          unlimitedRetention && room.freeBytes() < room.totalBytes() / RETENTION_WARNING_DIVISOR && engine.status().endedRuns() > 0;
+    } catch (IOException e) {
+      log.debug("Node {} cannot determine its free disk space", members.self().name(), e);
+      condition = NodeCondition.SILENT;
+    }
+    if (needsRetention && !neededRetention) {
+      log.warn("Node {}: {}", members.self().name(), retentionWarning());
+    }
+    if (condition.diskLow() && !wasLow) {
+      log.warn(
+          "Node {} has only {} of disk left, and stops when that is gone: make room on the disk of its data directory",
+          members.self().name(), formatSize(condition.freeDiskBytes()));
+    } else if (wasLow && !condition.diskLow()) {
+      log.info("Node {} has enough free disk space again", members.self().name());
+    }
+  }
+
+  private void updateRefusal(@Nullable String why) {
+    boolean wasRefusing = refusal != null;
+    refusal = why;
+    engine.requests().rejectStarts(why);
+    if (why != null && !wasRefusing) {
+      log.warn("Node {} refuses new workflows for now: {}", members.self().name(), why);
+    } else if (why == null && wasRefusing) {
+      log.info("Node {} no longer refuses new workflows for lack of disk space", members.self().name());
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+
+  /** Formats a size in MiB. */
+  private static String formatSize(long bytes) {
+    return bytes / MIB + " MiB";
+  }
+
+  /**
+   * The leader's response to low disk space. A node stops abruptly when its log cannot grow, so the leader transfers
+   * leadership before that. If a transfer would not help, new workflows are rejected so that open ones can finish.
+   *
+   * @param successor the node to transfer leadership to; {@link Message#NOBODY} for none
+   * @param refusal why new workflows are rejected; null if they are accepted
+   */
+  record LowDiskAction(long successor, @Nullable String refusal) {
+    /** No action is needed. */
+    static final LowDiskAction NONE = new LowDiskAction(Message.NOBODY, null);
+
+    /**
+     * A successor needs twice the leader's free space plus this margin, so that leadership cannot cycle among nodes
+     * whose disks are all nearly full.
+     */
+    static final long SUCCESSOR_MARGIN_BYTES = 64 * MIB;
+
+    /**
+     * Decides what the leader should do.
+     *
+     * @param own the leader's disk condition
+     * @param raft the leader's Raft status
+     * @param others returns the last known condition of another node
+     * @param names returns the name of a node
+     */
+    static LowDiskAction of(
+        NodeCondition own, Status raft, LongFunction<NodeCondition> others, LongFunction<@Nullable String> names) {
+      if (own.diskLow()) {
+        long successor = successor(own, raft, others);
+        return successor != Message.NOBODY
+            ? new LowDiskAction(successor, null)
+            : new LowDiskAction(
+                Message.NOBODY,
+                "the leader " + names.apply(raft.node()) + " has only " + formatSize(own.freeDiskBytes())
+                    + " of disk left, and no other voter is known to have clearly more");
+      }
+      return new LowDiskAction(
+          Message.NOBODY, quorumRefusal(raft.confState().voters(), id -> id == raft.node() ? own : others.apply(id), names));
+    }
+
+    /** Returns a reason to reject new workflows if the voters with enough space are no majority; otherwise null. */
+    static @Nullable String quorumRefusal(
+        List<Long> voters, LongFunction<NodeCondition> conditions, LongFunction<@Nullable String> names) {
+      List<Long> full = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
+      if (voters.size() - full.size() > voters.size() / 2) {
+        return null;
+      }
+      return "most voters are low on disk space: "
+          + String.join(
+              ", ", full.stream().map(id -> names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes())).toList());
+    }
+
+    /** Returns the eligible voter with the most free space; none if no voter has clearly more than this node. */
+    private static long successor(NodeCondition own, Status raft, LongFunction<NodeCondition> others) {
+      long least = 2 * own.freeDiskBytes() + SUCCESSOR_MARGIN_BYTES;
+      return MemberChanges.successors(raft)
+          .map(Status.Peer::node)
+          .filter(node -> others.apply(node).freeDiskBytes() >= least)
+          .max(Comparator.comparingLong(node -> others.apply(node).freeDiskBytes()))
+          .orElse(Message.NOBODY);
+    }
+  }
+}

@@ -1,0 +1,306 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.node.MemberChanges;
+import io.raftoral.node.MembershipRefresher;
+import io.raftoral.node.NodeAssembly;
+import io.raftoral.node.NodeIdentity;
+import io.raftoral.proto.Roster;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.DriverException;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.RaftDriver;
+import io.raftoral.storage.DataDirectory;
+import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.StorageException;
+import io.raftoral.storage.disk.DiskLogStore;
+import io.raftoral.storage.rocksdb.RocksStateStore;
+import io.raftoral.transport.NettyTransport;
+import io.raftoral.transport.NetworkAddress;
+import io.raftoral.transport.RequestChannel;
+import io.raftoral.transport.TransportException;
+import io.raftoral.transport.TransportLimits;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeSettings;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.CodeRelease;
+import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.WatchedChannel;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.cluster.RetentionPolicy;
+import io.raftoral.workflow.engine.owners.LeaseTimes;
+import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The components of a node, opened in dependency order and closed in reverse. The data directory comes first because
+ * its lock excludes other processes. The stores, engine and driver follow. The port comes last because it admits
+ * requests.
+ */
+final class NodeComponents {
+  /** The ID of the node's only Raft group. */
+  static final long GROUP = NodeAssembly.GROUP;
+
+  /** The limit on waits for results, as a multiple of the request limit. A wait costs only memory. */
+  private static final int WAITS_PER_REQUEST = 16;
+
+  /**
+   * How long a shadow may delay reading its journal; eight times as long if hundreds of workflows are busy. The steps
+   * taken in that time cost one thread wakeup instead of one each. The delay stays below the default election timeout.
+   */
+  private static final int SHADOW_LAG_MS = 50;
+
+  final Members members;
+  final RequestServer server;
+  final WorkflowEngine engine;
+  final Group group;
+  private final NodeAssembly assembly = new NodeAssembly();
+  private final NodeAssembly.Storage storage;
+  private final NodeAssembly.Replication replication;
+  private final DiskLogStore logStore;
+  private final RocksStateStore stateStore;
+  private final VirtualThreadRuntime runtime;
+  private final NettyTransport transport;
+  private final RaftDriver driver;
+  private final RequestThreads requestThreads;
+  private final DiskSpaceMonitor disk;
+  private final ClockSkewMonitor clock;
+  private final CertificateMonitor certificates;
+  private final PauseMonitor pauses;
+  private final UserCodeMonitor userCode;
+  private final EngineReplica replica;
+
+  /** The request channels to other nodes, by node ID. */
+  private final Map<Long, WatchedChannel> channels = new ConcurrentHashMap<>();
+
+  /**
+   * Opens and starts all components.
+   *
+   * @param environment the disk space and wall clock
+   * @param console the URL of the node's console; null if it has none
+   * @param onFailure called after a fatal error; it must not block
+   * @throws ConfigurationException if a component cannot be opened; those already opened are closed
+   */
+  NodeComponents(
+      NodeSettings settings,
+      NodeListener listener,
+      NodeEnvironment environment,
+      @Nullable String console,
+      Consumer<Throwable> onFailure) {
+    boolean complete = false;
+    try {
+      NodeIdentity self = MembershipRequests.identity(settings);
+      long id = self.identity().nodeId();
+      storage = assembly.openStorage(settings.dataDir(), self.identity(), LogLayout.valueOf(settings.logStore().name()));
+      DataDirectory directory = storage.directory();
+      logStore = storage.log();
+      stateStore =
+          open(
+              "state store",
+              RocksStateStore.open(directory.statePath()),
+              RocksStateStore::close);
+      runtime = open("runtime", new VirtualThreadRuntime(settings.name(), environment.wallClock()), VirtualThreadRuntime::close);
+      engine =
+          open(
+              "engine",
+              new WorkflowEngine(engineConfig(settings, new Holder(id, directory.nextLife(System.currentTimeMillis()))), settings.types(), stateStore, runtime, listener),
+              WorkflowEngine::close);
+      settings.types().forEach(NodeComponents::preloadCodeIdentity);
+      engine.clock().enableSkewCheck();
+      logStore.onSync(engine.latencies()::logSynced);
+      Roster known = engine.roster();
+      Roster founders = known.revision() == 0 ? self.roster().get() : known;
+      members = new Members(settings.cluster(), directory.identity().origin(), id, settings.peers(), founders, this::channel, this::controlChannel);
+      NodeAssembly.Options options = options(settings);
+      replication = assembly.openReplication(storage, options, members, engine, onFailure);
+      transport = replication.transport();
+      transport.wallClock(environment.wallClock());
+      driver = replication.driver();
+      group = replication.group();
+      engine.peerChannel((node, request) -> members.request(node, request, timeoutMs(request, settings.electionTimeout())));
+      engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
+      engine.bind(group);
+      engine.ownership().observeConnections(new TransportConnections(transport));
+
+      int maxWaits = settings.maxConcurrentRequests() * WAITS_PER_REQUEST;
+      requestThreads =
+          open(
+              "request threads",
+              new RequestThreads(settings.name(), settings.maxConcurrentRequests() + maxWaits),
+              RequestThreads::close);
+      EngineMembership membership = new EngineMembership(engine);
+      MemberChanges changes = new MemberChanges(membership, group, members, founders, requestThreads::schedule);
+      NodeEnvironment.DiskSpace given = environment.space();
+      NodeEnvironment.DiskSpace room = given == null ? NodeEnvironment.DiskSpace.of(directory) : given;
+      disk = open("disk watch", new DiskSpaceMonitor(directory, room, members, group, engine, transport, settings.retention() == null && settings.retentionRules().isEmpty()), DiskSpaceMonitor::close);
+      clock =
+          open("clock watch", new ClockSkewMonitor(runtime, members, group, engine, transport), ClockSkewMonitor::close);
+      certificates =
+          open(
+              "certificate watch",
+              new CertificateMonitor(runtime, settings.name(), options.security()),
+              CertificateMonitor::close);
+      pauses =
+          open(
+              "pause watch",
+              new PauseMonitor(settings.name(), settings.electionTimeout(), engine.latencies()),
+              PauseMonitor::close);
+      userCode = open("user code watch", new UserCodeMonitor(runtime, engine, group, members, requestThreads), UserCodeMonitor::close);
+      replica =
+          new EngineReplica(
+              engine, group, members, changes, directory.identity(), disk, clock, certificates, transport, console,
+              settings.labels(), requestThreads.workers());
+      server =
+          new RequestServer(
+              replica,
+              members,
+              requestThreads,
+              settings.maxConcurrentRequests(),
+              maxWaits,
+              engine.latencies());
+      transport.start(driver, server);
+      if (settings.owners().equals(Owners.EVERY_NODE)) {
+        transport.connectAhead();
+      }
+      members.listensOn(transport.localAddress().getPort());
+      MembershipRequests requests = new MembershipRequests(settings, listener, members, transport, server, requestThreads);
+      MembershipRefresher refresher = new MembershipRefresher(members, membership, requestThreads::schedule, requests);
+      engine.onRosterChanged(() -> refresher.learned(engine.roster()));
+      clock.start();
+      replication.host().start(driver);
+      disk.start();
+      certificates.start();
+      pauses.start();
+      userCode.start();
+      new NodeReporter(members.self(), engine, server, requestThreads).start(!settings.join().isEmpty());
+      new RejoinLogger(members, group, requestThreads).scheduleCheck();
+      refresher.start();
+      complete = true;
+    } catch (StorageException | TransportException | DriverException | IOException e) {
+      throw new ConfigurationException("node " + settings.name() + ": " + e.getMessage(), e);
+    } finally {
+      if (!complete) {
+        closeAll();
+      }
+    }
+  }
+
+  /** Collects the metrics of all layers. */
+  Measurements measurements(NodeSettings settings, Status raft) {
+    return new Measurements(
+        settings.cluster(),
+        settings.name(),
+        raft,
+        driver.stats(),
+        logStore.stats(),
+        logStore.sizeBytes(),
+        stateStore.sizeBytes(),
+        transport.stats(),
+        engine.status(),
+        engine.leadership().leaderChanges(),
+        engine.snapshotsInstalled(),
+        engine.commandMicros(),
+        server.refusedStarts(),
+        disk.condition(),
+        clock.skewSeconds(),
+        clock.workflowTimeAheadSeconds(),
+        certificates.remainingSeconds(),
+        engine.views().queues().stream().collect(Collectors.toMap(QueueDescription::name, queue -> queue)),
+        replica.warnings().size(),
+        engine.healthChecks().results());
+  }
+
+  /** Returns the port that was actually bound. */
+  int port() {
+    return transport.localAddress().getPort();
+  }
+
+  /** Closes all components in order, handing off work and flushing pending writes. */
+  void closeAll() {
+    assembly.close();
+  }
+
+  /** Stops everything as if the process had been killed. */
+  void killAll() {
+    assembly.kill(storage, replication, this::killEngine);
+  }
+
+  private void killEngine() {
+    NodeAssembly.safely("kill", "disk watch", disk::close);
+    NodeAssembly.safely("kill", "clock watch", clock::close);
+    NodeAssembly.safely("kill", "certificate watch", certificates::close);
+    NodeAssembly.safely("kill", "pause watch", pauses::close);
+    NodeAssembly.safely("kill", "user code watch", userCode::close);
+    NodeAssembly.safely("kill", "engine", engine::kill);
+    NodeAssembly.safely("kill", "state store", stateStore::abandon);
+    NodeAssembly.safely("kill", "runtime", runtime::close);
+    NodeAssembly.safely("kill", "request threads", requestThreads::close);
+  }
+
+  private <T> T open(String what, T part, Consumer<T> close) {
+    return assembly.open(what, part, close);
+  }
+
+  private RequestChannel channel(long node) {
+    RequestChannel channel = NodeAssembly.requestChannel(transport, node);
+    // The fast path avoids the map's locks, which workflow threads would share with the timer that renews the owner
+    // lease.
+    WatchedChannel known = channels.get(node);
+    return known != null && known.watches(channel)
+        ? known
+        : channels.compute(node, (_, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
+  }
+
+  /** A late response to a lease renewal still extends the grace period, so it is awaited for that long. */
+  private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
+    return request instanceof Request.AskPermit ? new LeaseTimes(electionTimeout.toMillis()).graceMs() : electionTimeout.toMillis() / 2;
+  }
+
+  private RequestChannel controlChannel(long node) {
+    return NodeAssembly.controlChannel(transport, node);
+  }
+
+  /**
+   * Reads the fingerprint and release of the code now, because a deployment may replace its files while this process
+   * runs.
+   */
+  private static void preloadCodeIdentity(WorkflowType<?, ?> type) {
+    var _ = CodePrint.of(type.code());
+    var _ = CodeRelease.of(type.code());
+  }
+
+  private static EngineConfig engineConfig(NodeSettings settings, Holder self) {
+    return EngineConfig.of(settings.cluster(), settings.name(), GROUP)
+        .withShadowLagMs(SHADOW_LAG_MS)
+        .withSharing(
+            new EngineConfig.Sharing(
+                settings.owners().equals(Owners.EVERY_NODE), self, settings.electionTimeout().toMillis(), settings.labels()))
+        .withLimits(settings.limits())
+        .withInterceptors(settings.interceptors())
+        .withEnvelopes(Envelopes.of(settings.valueCodec()))
+        .withRetention(
+            new RetentionPolicy(settings.retention() == null ? EngineConfig.KEEP_FOREVER : settings.retention().toMillis(), settings.retentionRules()));
+  }
+
+  private static NodeAssembly.Options options(NodeSettings settings) {
+    return new NodeAssembly.Options(
+        new NetworkAddress(settings.listen().host(), settings.listen().port()),
+        Certificates.security(settings.tls(), settings.insecure()),
+        TransportLimits.defaults().withMaxClients(settings.maxClients()),
+        settings.electionTimeout(),
+        settings.logBytes());
+  }
+}

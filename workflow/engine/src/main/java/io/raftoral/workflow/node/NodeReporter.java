@@ -1,0 +1,132 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.node.ClusterMember;
+import io.raftoral.node.LearnerPromotion;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Answer.Refusal;
+import io.raftoral.workflow.wire.Request;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+
+/** Reports this node's workflow types and divergences to the leader, retrying until they are accepted. */
+final class NodeReporter {
+  /** The limit on queued divergence reports. */
+  static final int MAX_QUEUED_REPORTS = 1_000;
+
+  private static final Logger log = QueuedLog.of(NodeReporter.class);
+  private static final long RECHECK_INTERVAL_MS = 10_000;
+
+  private final WorkflowEngine engine;
+  private final RequestServer server;
+  private final RequestThreads threads;
+  private final ClusterMember self;
+  private final long node;
+  private final String name;
+  private final Request.Announce announcement;
+  private final BlockingQueue<Request.Diverged> diverged = new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
+  private final AtomicBoolean sending = new AtomicBoolean();
+
+  NodeReporter(ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
+    this.engine = engine;
+    this.server = server;
+    this.threads = threads;
+    this.self = self;
+    node = self.id();
+    name = self.name();
+    announcement = new Request.Announce(node, name, engine.views().announcedTypes(), UUID.randomUUID().toString());
+  }
+
+  /**
+   * Starts reporting.
+   *
+   * @param joined whether this node joined an existing cluster as a learner, and so has to request its promotion
+   */
+  void start(boolean joined) {
+    announce(0);
+    engine.setDivergenceReporter(this::enqueueDivergence);
+    if (joined) {
+      new LearnerPromotion(self, new EngineMembership(engine), threads::schedule, this::requestPromotion).start();
+    }
+  }
+
+  /**
+   * Announces this node's workflow types unless the cluster already knows them. Runs start only in versions that every
+   * member has. The check repeats because the local state may be stale, and an announcement from the previous process
+   * generation may be applied late.
+   */
+  private void announce(int retries) {
+    if (engine.views().nodes().stream()
+        .anyMatch(announced -> announced.node() == node && announced.types().equals(announcement.types()))) {
+      threads.schedule(RECHECK_INTERVAL_MS, () -> announce(retries));
+      return;
+    }
+    Futures.whenDone(
+        server.sendToLeader(announcement),
+        response -> {
+          boolean accepted = response instanceof Answer.Accepted;
+          if (!accepted) {
+            log.debug("Node {} could not announce its workflow types yet: {}", name, response);
+          }
+          // The task is dropped if the node is stopping.
+          threads.schedule(accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries), () -> announce(accepted ? retries : retries + 1));
+        },
+        failure -> log.warn("Node {} cannot announce its workflow types", name, failure));
+  }
+
+  /**
+   * Queues a divergence report; reports are sent one at a time. A faulty release can make every open run diverge at
+   * once. Reports that do not fit in the queue are dropped: those divergences are still logged and counted locally,
+   * and are reported if they recur.
+   */
+  private void enqueueDivergence(Request.Diverged report) {
+    if (diverged.offer(report)) {
+      startSending();
+    } else {
+      log.debug("The report queue is full; dropping {}", report.shown());
+    }
+  }
+
+  private void startSending() {
+    if (!diverged.isEmpty() && sending.compareAndSet(false, true)) {
+      threads.schedule(0, () -> sendNext(0));
+    }
+  }
+
+  private void sendNext(int retries) {
+    Request.Diverged report = diverged.peek();
+    if (report == null) {
+      sending.set(false);
+      startSending();
+      return;
+    }
+    Futures.whenDone(
+        server.sendToLeader(report),
+        response -> {
+          if (response instanceof Answer.Refused refused && refused.refusal().retryable()) {
+            threads.schedule(Deadline.pauseMs(retries), () -> sendNext(retries + 1));
+            return;
+          }
+          if (response instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
+            log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
+          }
+          diverged.remove();
+          threads.schedule(0, () -> sendNext(0));
+        },
+        failure -> log.warn("Cannot send {} to the leader", report.shown(), failure));
+  }
+
+  private CompletableFuture<Optional<String>> requestPromotion() {
+    return server
+        .sendToLeader(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true))
+        .thenApply(answer -> answer instanceof Answer.Refused refused ? Optional.of(refused.message()) : Optional.empty());
+  }
+}
