@@ -18,29 +18,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all members can do: which versions of workflow types can be started, and which {@link Format} log and state may have.
+ * Tracks what the members support: which workflow type versions can be started, and which {@link Format} the log and
+ * state may use.
  *
- * <p>The versions that can be started are those that this node has, and that every member has said to have,
- * those that only learn included, since they may vote soon. So a run never begins whose code is missing where leadership may
- * go next. A type that not every node needs to have is another matter where workflows have owners: it has slots of its own in their
- * table, which only nodes get that {@linkplain TypeNeeds can run it}.
+ * <p>A version can be started if this node has it and every member has announced it. That includes learners, which may
+ * soon vote. So no run starts whose code is missing on a possible next leader. The exception is a <em>limited</em>
+ * type, which only some nodes need to have. It gets dedicated slots in the owner table, and these are assigned only to
+ * nodes that {@linkplain TypePlacement can run it}.
  *
- * <p>A member that has never said anything does not count: it has not been up yet, and a new cluster has to work with
- * the majority that is. For the format it counts as old: what is written in a newer one cannot be taken back. Written by the
- * apply thread, read by any.
+ * <p>A member that has never announced anything is ignored for types: it has not been up yet, and a new cluster must
+ * work with a majority. For the format it counts as the oldest release, because writes in a newer format cannot be
+ * undone.
+ *
+ * <p>Written by the apply thread and read by any thread.
  */
 public final class ClusterCapabilities implements Ownership.Policy {
   /**
-   * Nodes that are set to act for a share of the workflows announce it among their types. No workflow type can have this name.
+   * The pseudo-type that a node announces if it is configured to own a share of the workflows. No real workflow type
+   * can have this name.
    */
   public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
 
-  /** No version can be started. */
+  /** The version number which means that no version can be started. */
   public static final int NONE = 0;
 
   private final WorkflowTypes types;
 
-  /** Of this node. */
+  /** This node's labels. */
   private final Set<String> labels;
 
   private volatile Map<Long, NodeTypes> nodes = Map.of();
@@ -49,25 +53,25 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
 
-  /** Of which {@link #members} was made. Confined to the apply thread. */
+  /** The configuration from which {@link #setMembers} was derived. Confined to the apply thread. */
   private ConfState configuration = ConfState.EMPTY;
 
-  /** The types that are registered here. */
+  /** Returns the types that are registered on this node. */
   public WorkflowTypes types() {
     return types;
   }
 
   /**
-   * What can be started with {@code types} registered here, as long as no other node has announced its types.
+   * Creates an instance that knows only the local {@code types} until other nodes announce theirs.
    *
-   * @param labels of this node
+   * @param labels this node's labels
    */
   public ClusterCapabilities(WorkflowTypes types, Set<String> labels) {
     this.types = types;
     this.labels = labels;
   }
 
-  /** All that was said is this. */
+  /** Replaces all announcements. */
   public void replaceAnnouncements(List<NodeTypes> announced) {
     Map<Long, NodeTypes> all = new TreeMap<>();
     announced.forEach(node -> all.put(node.node(), node));
@@ -75,7 +79,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     updateLimitedTypes();
   }
 
-  /** A node has said what it can run. */
+  /** Records a node's announcement of what it can run. */
   public void announced(NodeTypes node) {
     Map<Long, NodeTypes> all = new TreeMap<>(nodes);
     all.put(node.node(), node);
@@ -83,13 +87,13 @@ public final class ClusterCapabilities implements Ownership.Policy {
     updateLimitedTypes();
   }
 
-  /** The members of the group are these now. */
+  /** Updates the members from the group's configuration. */
   public void setMembers(ConfState present) {
     if (present.equals(configuration)) {
       return;
     }
     configuration = present;
-    // The next learners are among those that vote no more.
+    // The next learners are a subset of the outgoing voters, so they are included.
     members =
         Stream.of(present.voters(), present.votersOutgoing(), present.learners())
             .flatMap(List::stream)
@@ -98,17 +102,17 @@ public final class ClusterCapabilities implements Ownership.Policy {
     updateLimitedTypes();
   }
 
-  /** The group has this format. */
+  /** Sets the group's format. */
   public void setFormat(int present) {
     format = present;
   }
 
-  /** Who acts for which workflows. */
+  /** Sets the owner table. */
   public void setOwners(OwnerTable present) {
     owners = present;
   }
 
-  /** What a node says of itself beside its types and its format. */
+  /** Returns the pseudo-types that this node announces in addition to its types and format. */
   public Stream<TypeVersion> announced(EngineConfig.Sharing sharing) {
     Stream<TypeVersion> needs = TypePlacement.pseudoTypes(labels, types.registered());
     return sharing.everyNode() ? Stream.concat(Stream.of(SHARING_MARKER), needs) : needs;
@@ -130,7 +134,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
         .orElse(Format.FIRST);
   }
 
-  /** The newest format that every member has announced that has ever been up. */
+  /** Returns the newest format that all members support, ignoring those that have never been up. */
   public int formatOfSeenMembers() {
     Map<Long, NodeTypes> announced = nodes;
     return members.stream()
@@ -141,7 +145,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
         .orElse(Format.FIRST);
   }
 
-  /** Whether the format may soon be newer: it is behind this release's, and no member has said that it knows no newer one. */
+  /** Returns whether the format is older than this release's and no member's announcement prevents raising it. */
   public boolean mayRaiseFormat() {
     Map<Long, NodeTypes> announced = nodes;
     return format < Format.NEWEST
@@ -153,18 +157,18 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return format >= Format.THIRD && allMembersWantSharing();
   }
 
-  /** If so, the format is raised in a moment, if it has not been. */
+  /** Returns whether all members want per-node ownership. If so, the format has been raised or soon will be. */
   private boolean allMembersWantSharing() {
     Map<Long, NodeTypes> announced = nodes;
     List<Long> present = members;
-    // One node alone has nobody to share with. A member that was added later, and is not up yet, takes nothing back.
+    // A single node cannot share. A newly added member that is not up yet does not turn sharing off.
     return present.size() > 1
         && present.stream()
             .map(announced::get)
             .allMatch(node -> node == null ? owners.isInEffect() : node.format() >= Format.THIRD && node.types().contains(SHARING_MARKER));
   }
 
-  /** Whether every node is to have its share of the work, and some have none yet. */
+  /** Returns whether every node should own a share of the slots but some have none yet. */
   public boolean isDistributingSlots() {
     return isEveryNodeEnabled() && owners.shares().size() < members.size();
   }
@@ -203,7 +207,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     limitedTypes = TypePlacement.limitedTypes(nodes.values().stream().filter(node -> members.contains(node.node())).toList());
   }
 
-  /** What is wrong with a run for which nobody acts. */
+  /** Returns the problem message for a run that has no owner because no node can run its type. */
   public String noCapableNodeMessage(TypeVersion type) {
     Set<String> labels = TypePlacement.requiredLabels(nodes.values(), type);
     return "no node is up that can run workflow type " + type.type() + " version " + type.version() + "; start one that has it"
@@ -211,42 +215,45 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /**
-   * Whether a type is one that some members have, and others may lack.
+   * Returns whether a type is limited, that is, only some members need to have it.
    *
-   * @param version 0 for any
+   * @param version the version, or 0 for any
    */
   public boolean isLimited(String type, int version) {
     return limitedTypes().stream().anyMatch(known -> known.type().equals(type) && (version == 0 || known.version() == version));
   }
 
-  /** Whether so many versions have slots of their own that no other one gets any. */
+  /** Returns whether the owner table has reached the maximum number of type versions with dedicated slots. */
   public boolean isTypeLimitReached() {
     return owners.types().size() >= OwnerTable.MAX_TYPES;
   }
 
-  /** Whether a version can be started: every member can run it, or those do that can. */
+  /** Returns whether a version can be started: it has dedicated slots, or every member can run it. */
   private boolean startable(TypeVersion type) {
     return hasDedicatedSlots(type)
         || types.find(type.type(), type.version()) != null && membersLacking(type.type(), type.version()).isEmpty();
   }
 
-  /** Whether a version has slots of its own. It keeps them when no member has it any more, but then no run is to begin with it. */
+  /**
+   * Returns whether a version has dedicated slots and some member still has its code. The slots outlive the code, but
+   * then no new run may start.
+   */
   private boolean hasDedicatedSlots(TypeVersion type) {
     return owners.types().contains(type)
         && members.stream().map(nodes::get).anyMatch(node -> node != null && node.types().contains(type));
   }
 
-  /** Members that have never said what they can run. */
+  /** Returns the members that have never announced what they can run. */
   public List<Long> unannouncedMembers() {
     Map<Long, NodeTypes> announced = nodes;
     return members.stream().filter(member -> !announced.containsKey(member)).toList();
   }
 
   /**
-   * Checks that the group may hold what a format has brought.
+   * Checks that the group's format is at least {@code needed}.
    *
-   * @param what is asked for, as the beginning of a sentence
-   * @throws RefusedException with code {@code UNAVAILABLE}, naming the members that hold it up
+   * @param what the requested feature, phrased as the subject of the error message
+   * @throws RefusedException with code {@code UNAVAILABLE}, naming the members that need an upgrade
    */
   public void requireFormat(int needed, String what) {
     if (format >= needed) {
@@ -261,15 +268,15 @@ public final class ClusterCapabilities implements Ownership.Policy {
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
         what + " needs every member of the cluster to run a newer release"
-            + (older.isEmpty() ? "; they do since a moment: try again" : ", which is missing on " + String.join(", ", older)));
+            + (older.isEmpty() ? "; they now do, so try again" : ", which is missing on " + String.join(", ", older)));
   }
 
-  /** What members have said that they can run. */
+  /** Returns the announcements of all nodes. */
   public List<NodeTypes> nodes() {
     return List.copyOf(nodes.values());
   }
 
-  /** The name of a node that has said what it can run; empty if this one has not. */
+  /** Returns a node's name, or an empty string if the node has not announced itself. */
   public String nodeName(long node) {
     NodeTypes announced = nodes.get(node);
     return announced == null ? "" : announced.name();
@@ -294,12 +301,15 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return null;
   }
 
-  /** {@code wanted} if that version can be started, otherwise the newest that can; {@link #NONE} if there is none. */
+  /** Returns {@code wanted} if it can be started, otherwise the newest version that can, or {@link #NONE}. */
   public int resolveVersion(String type, int wanted) {
     return startable(new TypeVersion(type, wanted)) ? wanted : newestStartableVersion(type);
   }
 
-  /** The members that lack a version, though they need it; all, if the nodes that can run it are still to get its slots. */
+  /**
+   * Returns the names of the members that need a version but lack it. Returns all members while a limited version is
+   * still waiting for its dedicated slots.
+   */
   public List<String> membersLacking(String type, int version) {
     TypeVersion wanted = new TypeVersion(type, version);
     if (hasDedicatedSlots(wanted)) {
@@ -310,12 +320,12 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return members.stream().filter(member -> lacks(nodes.get(member), wanted, limited, slotsPending)).map(this::describeMember).toList();
   }
 
-  /** Whoever was not up yet will have a type that every node is to have, but may well lack one that not all of them need. */
+  /** A member that has never been up is assumed to have every type except the limited ones. */
   private static boolean lacks(@Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
     return node == null ? limited : slotsPending || !TypePlacement.canRun(node, wanted);
   }
 
-  /** Whether some nodes may lack a version, as this or another one says. */
+  /** Returns whether a version is limited according to this node's registration or another node's announcement. */
   private boolean isLimited(TypeVersion type) {
     WorkflowType<?, ?> here = types.find(type.type(), type.version());
     return here != null && !here.runsOn().equals(WorkflowType.EVERY_NODE) || limitedTypes().contains(type);

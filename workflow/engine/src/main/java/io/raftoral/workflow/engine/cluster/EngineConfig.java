@@ -10,24 +10,25 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Who and what an engine is.
+ * The identity and settings of a workflow engine.
  *
- * @param cluster the cluster's name; the keys of side effects begin with it
- * @param node this node's name, as listeners and effects are told
- * @param group the Raft group whose state this is
- * @param limits bounds of what workflows may use
- * @param leaseMarginMs how much of the lease must be left for an effect to start, and how long before its end effects
- *     in flight are interrupted; covers the drift of clocks and the time that interrupting takes
- * @param flushBytes the state is made durable after so many bytes of applied commands
- * @param sleep when a run that waits gives its threads up
- * @param stuckAfterMs a thread that is in workflow code for so long without asking the engine for anything is reported
+ * @param cluster the cluster's name, which is the prefix of idempotency keys
+ * @param node this node's name, as reported to listeners and side effects
+ * @param group the Raft group that replicates the engine's state
+ * @param limits the resource limits for workflows
+ * @param leaseMarginMs how much of the lease must remain for an effect to start, and how long before its expiry
+ *     effects in flight are interrupted; covers clock drift and the time an interrupt takes
+ * @param flushBytes how many bytes of commands are applied between flushes of the state
+ * @param sleep when a waiting run goes to sleep
+ * @param stuckAfterMs how long a thread may stay in workflow code without calling the engine before it is reported
  * @param retention how long finished runs are kept
  * @param format the newest {@link Format} that this node announces
- * @param interceptors of workflow code and side effects, the first one outermost
- * @param sharing this process's part in acting for workflows
- * @param shadowLagMs how long a shadow's thread may wait before it reads what is new in its journal; 0 wakes it for each outcome
- * @param envelopes in which values are stored
- * @param permitCacheThreshold so many side effects that want a place of one queue in a tenth of a second pass places on to one another
+ * @param interceptors the interceptors for workflow code and side effects, outermost first
+ * @param sharing how this process takes part in owning workflows
+ * @param shadowLagMs how long a shadow may delay reading new outcomes; 0 wakes it for each outcome
+ * @param envelopes how stored values are wrapped, for example encrypted
+ * @param busyEffects how many side effects must request a permit of one queue within 100 ms before the node reuses
+ *     permits locally
  */
 public record EngineConfig(
     String cluster,
@@ -45,19 +46,19 @@ public record EngineConfig(
     int shadowLagMs,
     Envelopes envelopes,
     int permitCacheThreshold) {
-  /** Keeps runs that are over for ever. */
+  /** The retention period that keeps finished runs forever. */
   public static final long KEEP_FOREVER = -1;
 
-  /** When a thread counts as stuck, unless said otherwise. */
+  /** The default for {@code stuckAfterMs}. */
   private static final long STUCK_AFTER_MS = 10_000;
 
   private static final int PERMIT_CACHE_THRESHOLD = 20;
 
   /**
-   * When a run that waits gives its threads up.
+   * When a waiting run goes to sleep and releases its threads.
    *
-   * @param idleMs how long it must have waited already; 0 lets it go as soon as it waits
-   * @param minSleepMs how long it must still have to wait, if it waits for a time
+   * @param idleMs how long the run must already have waited; 0 lets it sleep as soon as it waits
+   * @param minSleepMs the minimum time until its first timer, if it has one
    */
   public record Sleep(long idleMs, long minSleepMs) {
     /** After ten seconds, if at least a minute is left. */
@@ -72,101 +73,101 @@ public record EngineConfig(
   }
 
   /**
-   * This process's part in acting for workflows.
+   * How this process takes part in owning workflows.
    *
-   * @param everyNode whether each node is to act for a share of them, as soon as all members want that
-   * @param self this process
+   * @param everyNode whether each node should own a share of the workflows; takes effect once all members agree
+   * @param self this process's ID
    * @param electionMs the group's election timeout
-   * @param labels of this node, see {@code NodeBuilder.label}
+   * @param labels this node's labels; see {@code NodeBuilder.label}
    */
   public record Sharing(boolean everyNode, Holder self, long electionMs, Set<String> labels) {
-    /** The leader acts for all. */
+    /** The leader executes all workflows. */
     public static final Sharing LEADER = new Sharing(false, new Holder(0, 1), 1_000, Set.of());
   }
 
-  /** The usual settings. */
+  /** Returns the default settings. */
   public static EngineConfig of(String cluster, String node, long group) {
     return new EngineConfig(
         cluster, node, group, RunLimits.DEFAULT, 20, 32 << 20, Sleep.DEFAULT, STUCK_AFTER_MS, RetentionPolicy.KEEP_ALL, Format.NEWEST,
         List.of(), Sharing.LEADER, 0, Envelopes.NONE, PERMIT_CACHE_THRESHOLD);
   }
 
-  /** The same with other limits. */
+  /** Returns a copy with the given limits. */
   public EngineConfig withLimits(RunLimits changed) {
     return new EngineConfig(
         cluster, node, group, changed, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another margin. */
+  /** Returns a copy with the given lease margin. */
   public EngineConfig withLeaseMarginMs(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, changed, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another distance between flushes. */
+  /** Returns a copy with the given number of bytes between flushes. */
   public EngineConfig withFlushBytes(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, changed, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with other rules for runs that wait. */
+  /** Returns a copy with the given sleep settings. */
   public EngineConfig withSleep(Sleep changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, changed, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another time after which a thread is reported as stuck. */
+  /** Returns a copy with the given threshold for reporting stuck threads. */
   public EngineConfig withStuckAfterMs(long changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, changed, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another time for which runs that are over are kept; {@link #KEEP_FOREVER} for ever. */
+  /** Returns a copy with the given default retention period; {@link #KEEP_FOREVER} keeps finished runs forever. */
   public EngineConfig withRetentionMs(long changed) {
     return withRetention(new RetentionPolicy(changed, retention.rules()));
   }
 
-  /** The same with another retention policy. */
+  /** Returns a copy with the given retention policy. */
   public EngineConfig withRetention(RetentionPolicy changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, changed, format,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same, but announcing an older format, as an older release does. */
+  /** Returns a copy that announces the given format, as an older release would. */
   public EngineConfig withFormat(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, changed,
         interceptors, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with other interceptors. */
+  /** Returns a copy with the given interceptors. */
   public EngineConfig withInterceptors(List<WorkflowInterceptor> changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         changed, sharing, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with another part in acting for workflows. */
+  /** Returns a copy with the given ownership settings. */
   public EngineConfig withSharing(Sharing changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, changed, shadowLagMs, envelopes, permitCacheThreshold);
   }
 
-  /** The same with shadows that may lag behind their journals for longer, or not. */
+  /** Returns a copy with the given maximum shadow lag. */
   public EngineConfig withShadowLagMs(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, changed, envelopes, permitCacheThreshold);
   }
 
-  /** The same, storing values in other envelopes. */
+  /** Returns a copy that stores values in the given envelopes. */
   public EngineConfig withEnvelopes(Envelopes changed) {
     if (changed.areSecret()) {
       Discreet.tell(interceptors);
@@ -176,14 +177,14 @@ public record EngineConfig(
         interceptors, sharing, shadowLagMs, changed, permitCacheThreshold);
   }
 
-  /** The same, passing places of queues on from another load on. */
+  /** Returns a copy with the given load threshold for reusing queue permits locally. */
   public EngineConfig withPermitCacheThreshold(int changed) {
     return new EngineConfig(
         cluster, node, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,
         interceptors, sharing, shadowLagMs, envelopes, changed);
   }
 
-  /** The same for another node. */
+  /** Returns a copy with the given node name. */
   public EngineConfig withNode(String changed) {
     return new EngineConfig(
         cluster, changed, group, limits, leaseMarginMs, flushBytes, sleep, stuckAfterMs, retention, format,

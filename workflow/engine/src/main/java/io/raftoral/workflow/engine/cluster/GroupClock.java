@@ -4,37 +4,42 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The group's clock as this node sees it. It never goes back and is never behind what was applied, so that a sleep takes as
- * long as it was asked to, whichever nodes begin and end it.
+ * This node's view of the group's clock. It is monotonic and never behind the last applied timestamp, so a sleep lasts
+ * as long as requested even if it starts and ends on different nodes.
  *
- * <p>It follows this node's wall clock, put right by {@link #followWallClock} where other nodes say that it is off. If it is ahead of
- * that, since an earlier leader's was, it goes {@link #SLEW_DIVISOR} slower until the two meet. A node that does not know yet whether
- * its clock is right goes on from what was applied, at the pace of real time. Any thread.
+ * <p>The clock follows the local wall clock, plus the correction that {@link #followWallClock} derives from other nodes. If it
+ * is ahead because an earlier leader's clock was, it slows down by one part in {@link #SLEW_DIVISOR} until the two meet.
+ * While the wall clock is unverified, the clock advances from the last applied timestamp at the rate of the monotonic
+ * clock. Thread-safe.
  */
 public final class GroupClock {
-  /** How far a wall clock may leap ahead before it is checked against those of other nodes, where there are any. */
+  /** The largest forward jump of the wall clock that is accepted without checking it against other nodes, if any. */
   public static final long MAX_JUMP_MS = 5_000;
 
-  /** Which part of the time a clock that is ahead loses. */
+  /** A clock that is ahead loses the elapsed time divided by this number. */
   public static final int SLEW_DIVISOR = 10;
 
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final EngineRuntime runtime;
 
-  /** Every step of a workflow reads it. No lock: see {@link io.raftoral.workflow.engine.runtime.ShortLock} for what a monitor would do. */
+  /**
+   * Lock-free because every workflow step reads it; {@link io.raftoral.workflow.engine.runtime.ShortLock} explains the
+   * cost of a monitor.
+   */
   private final AtomicReference<Reading> reading;
 
   /**
-   * What it has shown last.
+   * The clock's state at its last reading.
    *
-   * @param remainderNanos what it was ahead of {@code timeMs}
-   * @param readAtNanos when that was, on the monotonic clock
-   * @param skewChecked whether this node's wall clock is compared with those of other nodes, and {@link #followWallClock} is called again and again
+   * @param shownNanos the sub-millisecond remainder of {@code shownMs}
+   * @param seenNanos when the reading was taken, on the monotonic clock
+   * @param compared whether the wall clock is checked against other nodes, so that {@link #followWallClock} is called
+   *     periodically
    */
   private record Reading(
       long timeMs, long remainderNanos, long readAtNanos, long appliedMs, boolean followsWallClock, boolean skewChecked, long correctionMs) {
-    /** What has become of it by now. Within a millisecond that is the same one. */
+    /** Returns this reading advanced to now; the same instance within one millisecond. */
     Reading advancedTo(long nowNanos, long wallMs) {
       long passedNanos = Math.max(0, nowNanos - readAtNanos);
       long steadyMs = timeMs + (remainderNanos + passedNanos) / NANOS_PER_MS;
@@ -61,18 +66,18 @@ public final class GroupClock {
     }
   }
 
-  /** A clock that has seen nothing but this node's wall clock. */
+  /** Creates a clock that starts at this node's wall clock. */
   public GroupClock(EngineRuntime runtime) {
     this.runtime = runtime;
     reading = new AtomicReference<>(new Reading(runtime.nowMs(), 0, runtime.nanoTime(), 0, true, false, 0));
   }
 
-  /** The time, in milliseconds since 1970. */
+  /** Returns the time in milliseconds since the Unix epoch. */
   public long nowMs() {
     return now().timeMs;
   }
 
-  @SuppressWarnings("ReferenceEquality") // All processors would fight over a reading that is written though it is the same.
+  @SuppressWarnings("ReferenceEquality") // Writing back an unchanged reading would cause contention between CPUs.
   private Reading now() {
     while (true) {
       Reading before = reading.get();
@@ -91,7 +96,7 @@ public final class GroupClock {
     return runtime.nowMs() + with.correctionMs;
   }
 
-  /** A command was applied that carried this time. */
+  /** Advances the clock to at least the timestamp of an applied command. */
   public void applied(long timeMs) {
     reading.updateAndGet(
         before -> {
@@ -101,8 +106,8 @@ public final class GroupClock {
   }
 
   /**
-   * This node's wall clock is compared with others: until {@link #followWallClock}, and whenever it leaps, the clock goes on from
-   * what was applied. Called before the clock is first read.
+   * Enables checking the wall clock against other nodes. Until the next call of {@link #followWallClock}, and after every jump
+   * of the wall clock, this clock advances from the last applied timestamp. Must be called before the first read.
    */
   public void enableSkewCheck() {
     reading.updateAndGet(
@@ -112,23 +117,23 @@ public final class GroupClock {
         });
   }
 
-  /** From now on it follows this node's wall clock, which is to be put right by {@code changedMs}. */
+  /** Follows the local wall clock from now on, adding the correction {@code changedMs}. */
   public void followWallClock(long correctionMs) {
     reading.updateAndGet(
         before -> {
           Reading now = advance(before.withMode(before.followsWallClock, before.skewChecked, correctionMs)).withMode(true, before.skewChecked, correctionMs);
           long wallMs = wallMs(now);
-          // Before anything was applied it may go back: it was never shown.
+          // Before anything is applied the clock may go back, because its time has not been exposed.
           return wallMs > now.timeMs || now.appliedMs == 0 ? now.withTime(wallMs, runtime.nanoTime()) : now;
         });
   }
 
-  /** What was applied last; 0 if nothing was. */
+  /** Returns the timestamp of the last applied command, or 0 if there is none. */
   public long appliedMs() {
     return reading.get().appliedMs;
   }
 
-  /** How far it is ahead of the wall clock that it follows, in milliseconds. */
+  /** Returns how far this clock is ahead of the corrected wall clock; 0 while it does not follow that clock. */
   public long aheadMs() {
     Reading now = now();
     return now.followsWallClock ? Math.max(0, now.timeMs - wallMs(now)) : 0;

@@ -7,55 +7,55 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 
-/** Is told how long things took, for metrics. On threads that have other things to do: it is quick and throws nothing. */
+/** Receives durations for metrics. It is called on busy engine threads, so it must be fast and must not throw. */
 public interface LatencyRecorder {
 
-  /** How an attempt of an effect has ended. */
+  /** How an attempt of a side effect ended. */
   enum EffectEnd {
     COMPLETED,
     FAILED,
     TIMED_OUT,
-    /** Its branch was to end. */
+    /** The effect's branch was cancelled. */
     CANCELLED,
-    /** It runs at most once, and may have run or not. */
+    /** An at-most-once effect may or may not have run. */
     UNKNOWN,
-    /** This node has lost its lease, or stops; the next leader sees to it. */
+    /** This node lost its lease or is stopping; the next owner takes over. */
     INTERRUPTED
   }
 
-  /** An attempt of an effect that ran on this node has ended. */
+  /** Records an attempt of a side effect that ran on this node. */
   void effectEnded(String workflowType, String effect, EffectEnd end, long nanos);
 
-  /** A run has ended. Of all nodes, the one is told that led then. */
+  /** Records a finished run. Called only on the node that was the leader at the time. */
   void runEnded(String workflowType, RunStatus status, long millis);
 
   /**
-   * A client's request to this node has its answer.
+   * Records a client request that this node has responded to.
    *
-   * @param operation of few that there are
-   * @param outcome likewise
+   * @param operation the kind of request; a low-cardinality value
+   * @param outcome the kind of result; a low-cardinality value
    */
   void requestEnded(String operation, String outcome, long nanos);
 
-  /** A command that was proposed here is committed and applied here; not every one is timed. */
+  /** Records the time from proposing a command to applying it on this node. Only a sample of commands is timed. */
   void commandApplied(long nanos);
 
-  /** The log was synced to disk. */
+  /** Records a sync of the log to disk. */
   void logSynced(long nanos);
 
-  /** No thread of this process was run for a while. */
+  /** Records a pause of the whole process. */
   void processPaused(long nanos);
 
-  /** There is a queue of this name; told again and again. */
+  /** Reports that a queue with this name exists. Called repeatedly. */
   default void queueSeen(String name) {}
 
-  /** All who want to know how long things take on a node. What they throw is theirs: the engine goes on. */
+  /** Forwards each measurement to all of a node's recorders. Their exceptions are logged and not propagated. */
   final class Composite implements LatencyRecorder {
     private static final Logger LOG = QueuedLog.of(LatencyRecorder.class);
 
     private final Map<Object, LatencyRecorder> recorders = new ConcurrentHashMap<>();
 
-    /** From now on {@code keeper} is told, in place of the one before of the same owner. */
+    /** Registers a recorder, replacing any earlier one with the same {@code owner}. */
     public void register(Object owner, LatencyRecorder recorder) {
       recorders.put(owner, recorder);
     }

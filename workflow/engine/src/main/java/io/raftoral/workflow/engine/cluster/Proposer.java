@@ -14,17 +14,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's end of its group's log: the way in for commands, whether this node is active, and whether it has more to propose
- * than the log can take. Any thread, where not said.
+ * Proposes the engine's commands to its Raft group. It also tracks whether this node is the active leader and whether
+ * the log is overloaded. Thread-safe unless a method says otherwise.
  *
- * <p>Takes the time of commands: from being proposed here until they are committed and applied here. One at a time, which is every
- * one on a quiet node and one a round trip on a busy one; the others pay one read.
+ * <p>It samples the latency from proposing a command to applying it locally. Only one command is timed at once: every
+ * command on a quiet node, and one per round trip on a busy one. The others cost one volatile read.
  */
 public final class Proposer {
-  /** Stands for the term while this node is not active. */
+  /** The term value while this node is not the active leader. */
   public static final long PASSIVE = 0;
 
-  /** What is sent again has so long to be refused again before starts go on, in milliseconds. */
+  /** How long new starts stay paused after a retry is due, in case the retry is refused too. */
   static final long OVERLOAD_GRACE_MS = 50;
 
   private static final long NOT_APPENDED = Long.MAX_VALUE;
@@ -43,7 +43,7 @@ public final class Proposer {
 
   private final AtomicLong overloadedUntilNanos;
 
-  /** That of {@code group}. */
+  /** Creates the proposer for {@code group}. */
   public Proposer(Group group, Ownership ownership, EngineRuntime runtime, LatencyRecorder latencies) {
     this.group = group;
     this.ownership = ownership;
@@ -52,7 +52,7 @@ public final class Proposer {
     overloadedUntilNanos = new AtomicLong(runtime.nanoTime());
   }
 
-  /** The command whose time is taken. */
+  /** The listener of the command that is being timed. */
   private final class Sample implements CommandRelay.RetryableListener {
     private final ProposalListener listener;
     private final long startNanos = runtime.nanoTime();
@@ -82,7 +82,7 @@ public final class Proposer {
 
   // ------------------------------------------------------------------------------------------- commands
 
-  /** Proposes a command that its caller proposes again if it is lost. */
+  /** Proposes a command without a listener. The caller must propose it again if it is lost. */
   public void propose(Command command) {
     propose(command, ProposalListener.IGNORE);
   }
@@ -93,20 +93,20 @@ public final class Proposer {
   }
 
   /**
-   * Proposes a command that is encoded.
+   * Proposes an encoded command.
    *
-   * @param command owned by the driver from now on
+   * @param command the encoded command, whose ownership passes to the driver
    */
   void propose(byte[] command, ProposalListener listener) {
     send(command, listener, false);
   }
 
-  /** Proposes a command of a workflow for which this process acts, whoever leads. */
+  /** Proposes a command for a workflow that this process owns, relaying it to the leader if necessary. */
   public void proposeAsOwner(Command command, ProposalListener listener) {
     proposeAsOwner(CommandCodec.encode(command), listener);
   }
 
-  /** Likewise, encoded. */
+  /** Proposes an encoded command for a workflow that this process owns. */
   public void proposeAsOwner(byte[] command, ProposalListener listener) {
     send(command, listener, ownership.usesRelay());
   }
@@ -135,7 +135,7 @@ public final class Proposer {
     }
   }
 
-  /** Everything up to {@code index} was applied. On the apply thread. */
+  /** Completes the latency sample if its command is at or before the applied {@code index}. Apply thread only. */
   public void applied(long index) {
     Sample sample = currentSample.get();
     if (sample != null && sample.index <= index) {
@@ -146,50 +146,52 @@ public final class Proposer {
     }
   }
 
-  /** The role changed: the command that is timed may have been lost with it. */
+  /** Discards the latency sample after a role change, which may have lost its command. */
   public void roleChanged() {
     currentSample.set(null);
   }
 
-  /** How long commands took, in microseconds. */
+  /** Returns the histogram of command latencies, in microseconds. */
   public LogStats.Histogram latencyMicros() {
     return latencyMicros.read();
   }
 
-  // ------------------------------------------------------------------------------- whether this node is active
+  // ---------------------------------------------------------------------------------------------- leadership
 
-  /** On the apply thread: this node is active in {@code term}, or no longer if that is {@link #PASSIVE}. */
+  /** Sets the term in which this node is the active leader, or {@link #PASSIVE}. Apply thread only. */
   public void setLeaderTerm(long term) {
     leaderTerm = term;
   }
 
   /**
-   * The term in which this node is active: it leads, and has applied an entry of that term, so its workflows go on where their
-   * journals end. {@link #PASSIVE} if there is none.
+   * Returns the term in which this node is the active leader, or {@link #PASSIVE}. A leader is active once it has
+   * applied an entry of its term, so that its workflows can continue from the end of their journals.
    */
   public long leaderTerm() {
     return leaderTerm;
   }
 
-  /** Whether this node is active. */
+  /** Returns whether this node is the active leader. */
   public boolean isLeader() {
     return leaderTerm != PASSIVE;
   }
 
-  /** Whether this node is active in {@code term}, and not in a later one or none. */
+  /** Returns whether this node is the active leader in exactly this {@code term}. */
   public boolean isLeader(long term) {
     return leaderTerm == term;
   }
 
-  // --------------------------------------------------------------------------- whether there is too much to do
+  // -------------------------------------------------------------------------------------------- backpressure
 
-  /** Running work was refused because the leader has too much to do, and is sent again in {@code backoffMs} milliseconds. */
+  /** Records that an overloaded leader refused a running workflow's command, to be retried in {@code backoffMs}. */
   public void markOverloaded(long backoffMs) {
     long until = runtime.nanoTime() + (backoffMs + OVERLOAD_GRACE_MS) * NANOS_PER_MS;
     overloadedUntilNanos.updateAndGet(before -> until - before > 0 ? until : before);
   }
 
-  /** Whether work that was refused still waits to be sent again. Until then no new runs begin: what has begun goes first. */
+  /**
+   * Returns whether refused commands are waiting for a retry. No new run starts meanwhile: running work goes first.
+   */
   public boolean isOverloaded() {
     return overloadedUntilNanos.get() - runtime.nanoTime() > 0;
   }

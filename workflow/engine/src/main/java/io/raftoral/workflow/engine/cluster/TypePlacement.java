@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which nodes can run the types that not all of them need to have. Each node announces its labels, and what these types need, among
- * its types, as it does with its format; no workflow type can have such a name.
+ * Encodes and evaluates the placement constraints of limited types, which only some nodes need to have. Each node
+ * announces its labels and these constraints as pseudo-types, as it does its format. No real workflow type can have
+ * such a name.
  */
 final class TypePlacement {
   private static final String LABEL = "#label ";
@@ -21,7 +22,7 @@ final class TypePlacement {
 
   private TypePlacement() {}
 
-  /** What a node with these labels and types says beside their names. */
+  /** Returns the pseudo-types that a node with these labels and types announces. */
   static Stream<TypeVersion> pseudoTypes(Set<String> labels, Collection<WorkflowType<?, ?>> types) {
     return Stream.concat(
         labels.stream().sorted().map(label -> new TypeVersion(LABEL + label, 1)),
@@ -30,7 +31,7 @@ final class TypePlacement {
             .map(type -> new TypeVersion(RUNS_ON + type.runsOn() + " " + type.name(), type.version())));
   }
 
-  /** The types that not every node needs to be able to run, as any of these says. */
+  /** Returns the types that any of these nodes announces as limited. */
   static List<TypeVersion> limitedTypes(Collection<NodeTypes> nodes) {
     return nodes.stream()
         .flatMap(node -> node.types().stream())
@@ -40,7 +41,7 @@ final class TypePlacement {
         .toList();
   }
 
-  /** The labels that a type needs, as any of these says; mostly one. */
+  /** Returns the labels that any of these nodes requires for a type; usually one. */
   static Set<String> requiredLabels(Collection<NodeTypes> nodes, TypeVersion type) {
     return nodes.stream()
         .flatMap(node -> node.types().stream())
@@ -50,7 +51,7 @@ final class TypePlacement {
         .collect(Collectors.toSet());
   }
 
-  /** Whether a node has a type, and the label that it wants for it. */
+  /** Returns whether a node has a type and the label that it requires for that type. */
   static boolean canRun(NodeTypes node, TypeVersion type) {
     return node.types().contains(type)
         && requiredLabels(List.of(node), type).stream().allMatch(label -> node.types().contains(new TypeVersion(LABEL + label, 1)));

@@ -19,26 +19,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The workflow types that a node can run. */
+/** The registry of the workflow types that a node can run. */
 public final class WorkflowTypes {
-  /** So many variables are remembered: their names may be computed. */
+  /** The maximum number of variables remembered. A bound is needed because names may be computed. */
   private static final int MAX_VARIABLES = 10_000;
 
   private final NavigableMap<String, NavigableMap<Integer, WorkflowType<?, ?>>> types = new TreeMap<>();
 
-  /** As what variables are written, for which it matters to clients of release 0.1.0. */
+  /** The types of those variables whose JSON must be converted for clients of release 0.1.0. */
   private final Map<VariableName, Type> variables = new ConcurrentHashMap<>();
 
-  /** What came of plain code while it ran. */
+  /** The signals and updates observed at run time, for code that does not declare them. */
   private final Map<TypeVersion, SeenMessages> messages = new ConcurrentHashMap<>();
 
-  /** A variable of all runs of a type. */
+  /** Identifies a variable across all runs of a type version. */
   private record VariableName(String type, int version, String variable) {}
 
   /**
-   * Registers types.
+   * Creates a registry of the given types.
    *
-   * @throws ConfigurationException if one is there twice
+   * @throws ConfigurationException if a type version is registered twice
    */
   public WorkflowTypes(List<WorkflowType<?, ?>> registered) {
     for (WorkflowType<?, ?> type : registered) {
@@ -58,7 +58,7 @@ public final class WorkflowTypes {
     return version == 0 ? versions.lastEntry().getValue() : versions.get(version);
   }
 
-  /** All of them, with what their runs can be sent. */
+  /** Describes all types with the signals, updates and queries that they accept. */
   public List<TypeDescription> describe() {
     return types.entrySet().stream()
         .map(
@@ -90,13 +90,13 @@ public final class WorkflowTypes {
         .toList();
   }
 
-  /** What the runs of a type are found by besides their ids: the newest version says it for all. */
+  /** Returns the names of a type's searchable values. The newest version defines them for all versions. */
   public List<String> searchable(String type) {
     WorkflowType<?, ?> newest = find(type, 0);
     return newest == null ? List.of() : newest.searchable();
   }
 
-  /** The same of all types. */
+  /** Returns the names of the searchable values of all types. */
   public Set<String> searchable() {
     return types.keySet().stream().flatMap(type -> searchable(type).stream()).collect(Collectors.toUnmodifiableSet());
   }
@@ -105,12 +105,15 @@ public final class WorkflowTypes {
     return messages.computeIfAbsent(new TypeVersion(type, version), _ -> new SeenMessages());
   }
 
-  /** To be told what the code of a run waits for and handles. */
+  /** Returns the collector for the signals and updates that a run's code awaits or handles. */
   public SeenMessages seenMessages(RunInfo run) {
     return seenMessages(run.type(), run.version());
   }
 
-  /** As what runs of a type have read a signal, or an update, on this node; null if none has, or as different types. */
+  /**
+   * Returns the type as which runs on this node have decoded a signal or update; null if none has, or if a signal was
+   * decoded as different types.
+   */
   public @Nullable Type seenMessageType(String type, int version, String name, boolean update) {
     SeenMessages seen = messages.get(new TypeVersion(type, version));
     return seen == null ? null : seen.unambiguousType(name, update);
@@ -128,14 +131,14 @@ public final class WorkflowTypes {
     return versions == null ? List.of() : List.copyOf(versions.descendingKeySet());
   }
 
-  /** Whether the result of any of them differs for clients of release 0.1.0. */
+  /** Returns whether the result of any type must be converted for clients of release 0.1.0. */
   public boolean hasResultsToConvert() {
     return types.values().stream()
         .flatMap(versions -> versions.values().stream())
         .anyMatch(type -> Payloads.differsForClients(type.resultType()));
   }
 
-  /** A run's code has named a variable. Any thread. */
+  /** Records that a run's code has declared a variable. Any thread. */
   public void recordVariable(RunInfo run, String variable, Type type) {
     if (Payloads.differsForClients(type) && variables.size() < MAX_VARIABLES) {
       variables.put(new VariableName(run.type(), run.version(), variable), type);
@@ -143,8 +146,8 @@ public final class WorkflowTypes {
   }
 
   /**
-   * A variable's JSON as clients of every release read it. Also if the run sleeps or has ended, provided that a run of its type
-   * has named the variable since this node was started.
+   * Converts a variable's JSON to the form that clients of every release can read. This also works for sleeping and
+   * finished runs, provided that some run of the type has declared the variable since this node started.
    */
   public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
     Type type =
@@ -152,35 +155,35 @@ public final class WorkflowTypes {
     return type == null ? json : Payloads.forClients("variable " + variable, type, json);
   }
 
-  /** All of them, sorted by name and version. */
+  /** Returns all type versions, sorted by name and version. */
   public List<TypeVersion> all() {
     return types.entrySet().stream()
         .flatMap(type -> type.getValue().keySet().stream().map(version -> new TypeVersion(type.getKey(), version)))
         .toList();
   }
 
-  /** The same as they were registered. */
+  /** Returns the registered definitions, sorted by name and version. */
   List<WorkflowType<?, ?>> registered() {
     return types.values().stream().<WorkflowType<?, ?>>flatMap(versions -> versions.values().stream()).toList();
   }
 
-  /** The names, in order. */
+  /** Returns the type names, sorted. */
   public List<String> names() {
     return List.copyOf(types.keySet());
   }
 
   /**
-   * Signals and updates that runs of one type have waited for or handled on this node, and as what each is read. Plain code says that only
-   * while it runs, and people want to be offered it when they write one. Any thread.
+   * The signals and updates that runs of one type have awaited or handled on this node, with their value types. Code
+   * without annotations reveals them only at run time. They are offered to users who compose a message. Thread-safe.
    */
   public static final class SeenMessages {
-    /** Names may be computed. */
+    /** A bound is needed because names may be computed. */
     private static final int MAX_NAMES = 100;
 
     private final Map<String, Type> signals = new ConcurrentHashMap<>();
     private final Map<String, Type> updates = new ConcurrentHashMap<>();
 
-    /** Signals that were read as different types at different places. */
+    /** Signals that different call sites have decoded as different types. */
     private final Set<String> ambiguous = ConcurrentHashMap.newKeySet();
 
     public void recordSignal(String name, Type type) {
@@ -201,7 +204,7 @@ public final class WorkflowTypes {
       }
     }
 
-    /** As what a signal or update is read wherever that was seen. */
+    /** Returns the value type of a signal or update, or null if it is unknown or ambiguous. */
     @Nullable Type unambiguousType(String name, boolean update) {
       return update ? updates.get(name) : ambiguous.contains(name) ? null : signals.get(name);
     }

@@ -1,11 +1,11 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 /**
- * Which way a run goes at a {@linkplain io.raftoral.workflow.WorkflowContext#changed changed place} of its code. It may go both, in one
- * branch after the other, and none as long as it has not come there.
+ * The paths that a run takes at a {@link io.raftoral.workflow.WorkflowContext#changed} call. Different branches may
+ * take different paths, and a run that has not reached the call takes neither.
  *
- * @param changed the new one
- * @param unchanged the old one, since it had passed the place before
- * @param known whether that is all; false if its code is missing here, or does something else than is recorded
+ * @param changed whether the run takes the new path
+ * @param unchanged whether the run takes the old path, because it passed that point before the call was added
+ * @param known whether the result is complete; false if the run's code is missing here or diverges from the journal
  */
 public record ChangePath(boolean changed, boolean unchanged, boolean known) {}

@@ -26,20 +26,21 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the threads of an open run know and its journal does not tell, for people and clients who ask. Every node that follows the
- * run knows what its branches do, since its threads wait where those of the active node work. Any thread.
+ * A read-only view of the state of an open run that only its threads know and its journal does not record. Any node
+ * with a shadow can report what the branches are doing, because the shadow's threads wait at the operations that the
+ * owner is executing. Thread-safe.
  *
- * @param node the node that is active, empty if it is not known
+ * @param node the name of the run's owner; empty if it is unknown
  */
 public record LiveRun(RunHost host, RunServices services, String node) {
-  /** How much of a stack is shown. */
+  /** The maximum number of stack frames shown. */
   private static final int MAX_FRAMES = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
 
-  // -------------------------------------------------------------------------------- what this node does about it
+  // ------------------------------------------------------------------------------------------- replica state
 
-  /** What keeps this replica from going on, or null. */
+  /** Returns the problem that prevents this replica from continuing, or null. */
   @Nullable RunProblem problem() {
     try (ShortLock _ = host.hold()) {
       return host.blockage().problem();
@@ -58,12 +59,14 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     }
   }
 
-  // -------------------------------------------------------------------------------- what its branches do
+  // --------------------------------------------------------------------------------------- branch activities
 
-  /** A thread that was found at work. */
+  /** A busy thread and its activity. */
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 
-  /** What branches do that are not over, in order, at most {@code limit} of them; none if this node has no thread for the run. */
+  /**
+   * Returns the activities of up to {@code limit} unfinished branches, in order; none if the run has no threads here.
+   */
   public List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
       RunProblem problem = host.blockage().problem();
@@ -74,7 +77,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     }
   }
 
-  /** The threads that do more than wait, at most {@code limit} of them, each with what it does. */
+  /** Returns up to {@code limit} threads that are not waiting, each with its activity and stack. */
   List<RunThread> threads(int limit) {
     List<BusyThread> found = new ArrayList<>();
     try (ShortLock _ = host.hold()) {
@@ -152,12 +155,12 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         kind.equals("effect") && reportedMs >= span.sinceMs() ? Instant.ofEpochMilli(reportedMs) : null);
   }
 
-  // -------------------------------------------------------------------------------- what its code has said
+  // ----------------------------------------------------------------------------------- variables and signals
 
   /**
-   * What a variable holds before it is assigned, as JSON; null if this node cannot tell.
+   * Returns the initial value of a variable as JSON, or null if it is unknown on this node.
    *
-   * @throws RefusedException with code {@code UNAVAILABLE} if the run has not come as far as to name its variables
+   * @throws RefusedException with code {@code UNAVAILABLE} if the run has not declared its variables yet
    */
   byte @Nullable [] initialValue(String variable) {
     Branch main;
@@ -165,22 +168,22 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
       main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
-      // Its code has asked for nothing yet, and is about to.
+      // The code is running but has not reached its first operation.
       begins =
           main != null && main.incarnation().positionCount() == 0 && !main.isFinished() && main.isRunning() && !main.effects().occupiesBranchThread();
     }
     Variable<?> known = main == null ? null : main.scope().variable(variable);
     if (known == null && begins) {
-      throw unavailable("is just beginning");
+      throw unavailable("is still starting");
     }
     return known == null ? null : known.initialJson();
   }
 
   /**
-   * Whether the code has neither waited for anything nor asked for a side effect yet.
+   * Returns whether the code has neither waited nor called a side effect yet.
    *
-   * @param recorded how many positions its journal has
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node has yet to go through the journal
+   * @param recorded the number of positions in the run's journal
+   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the journal
    */
   boolean hasJustStarted(long recorded) {
     try (ShortLock _ = host.hold()) {
@@ -189,16 +192,16 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         return false;
       }
       if (incarnation.positionCount() < recorded) {
-        throw unavailable("has just gone on as a new run");
+        throw unavailable("has just continued as a new run");
       }
       return true;
     }
   }
 
   /**
-   * As what a signal will be read that comes now; null if this node cannot tell.
+   * Returns the type as which a signal sent now would be decoded, or null if it is unknown on this node.
    *
-   * @param first whether no other signal waits in the inbox, which might be received before
+   * @param first whether the inbox holds no other signal that might be received first
    */
   @Nullable Type signalType(String signal, boolean first) {
     Branch main;

@@ -9,15 +9,15 @@ import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Deletes finished runs whose retention period has passed. The leader scans for them and proposes their deletion in batches, so every node
- * deletes the same runs at the same position of the log.
+ * Deletes finished runs whose retention period has passed. The leader scans for them and proposes their deletion in
+ * batches, so every node deletes the same runs at the same position of the log.
  *
- * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a low base rate, and earns credit on top of
- * it: for every run that finishes, it may examine two more. Deletion thus outpaces any rate at which the cluster finishes runs, and slows
- * down with the applier when that is the bottleneck.
+ * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a low base rate, and
+ * earns credit on top of it: for every run that finishes, it may examine two more. Deletion thus outpaces any rate at
+ * which the cluster finishes runs, and slows down with the applier when that is the bottleneck.
  *
- * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next batch, which followers read in the
- * background, so that the apply thread does not wait for the disk.
+ * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next batch, which
+ * followers read in the background, so that the apply thread does not wait for the disk.
  */
 final class Retention {
   /** The size of a batch without credit. */
@@ -71,7 +71,7 @@ final class Retention {
     }
   }
 
-  /** Deletes the runs that have one retention period, during one term. Its steps run one after the other on the background thread. */
+  /** Deletes the runs with one retention period during one term. Its steps run serially on the background thread. */
   private final class Sweeper {
     private final long term;
     private final long periodMs;

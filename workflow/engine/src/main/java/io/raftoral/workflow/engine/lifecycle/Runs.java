@@ -51,14 +51,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of all open runs on this node. Told by the apply thread what was applied and when the role flips; asked
- * by any thread.
+ * Manages this node's replicas of all awake runs. The apply thread reports applied events and role changes; any thread
+ * may query the replicas.
  */
 public final class Runs {
-  /** How many waiting runs are told at a time that this node is active. Meanwhile a change of roles has to wait. */
+  /** How many idle runs one task notifies of an ownership change. A role change has to wait for the batch. */
   private static final int ACTIVATION_BATCH_SIZE = 500;
 
-  /** How many replicas the apply thread finds without a search. A power of two. */
+  /** The size of the apply thread's host cache. Must be a power of two. */
   private static final int HOST_CACHE_SIZE = 4_096;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -66,13 +66,16 @@ public final class Runs {
   private final WorkflowTypes types;
   private final RunServices services;
 
-  /** By number, so that walks have the same order everywhere. */
+  /** Sorted by run number, so that the iteration order is the same on every node. */
   private final ConcurrentSkipListMap<Long, RunHost> hosts = new ConcurrentSkipListMap<>();
 
-  /** Some of them by the last bits of their numbers: each step of a run looks for its replica twice. The apply thread's own. */
+  /**
+   * Caches hosts by the low bits of the run number, because each step of a run looks up its replica twice. Confined to
+   * the apply thread.
+   */
   private final @Nullable RunHost[] hostCache = new RunHost[HOST_CACHE_SIZE];
 
-  /** Runs that wait and have not heard yet that this node is active. Any thread. */
+  /** Idle runs that have not yet been notified of the last ownership change. Thread-safe. */
   private final Queue<Long> pendingActivations = new ConcurrentLinkedQueue<>();
 
   private final RunMemory memory;
@@ -83,13 +86,13 @@ public final class Runs {
   private final VersionProbe versionProbe;
   private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
-  /** Number of the node that leads, as far as this one knows. */
+  /** The node ID of the last known leader. */
   private volatile long leader;
 
   /**
-   * Replicas of a node's runs; none yet.
+   * Creates an instance without replicas.
    *
-   * @param clusterId tells the cluster from others of the same name
+   * @param clusterId distinguishes the cluster from others with the same name
    */
   public Runs(
       EngineConfig config,
@@ -122,7 +125,7 @@ public final class Runs {
 
   // ------------------------------------------------------------------------------------- the apply thread
 
-  /** Begins the runs that were awake when the node started. They begin passive and go through their journals. */
+  /** Creates replicas for the runs that were awake at node startup. They start passive and replay their journals. */
   public void startReplicas(Map<RunInfo, RunHead> awake) {
     services.permits().reconcileWithState();
     awake.forEach(this::startReplica);
@@ -135,7 +138,7 @@ public final class Runs {
     host.start(memory);
   }
 
-  /** This node has caught up with the log after its start, so the runs that are still open get their shadows. Any thread. */
+  /** Loads the shadows of the runs that are still open, once this node has caught up with the log. Any thread. */
   public void recovered() {
     services.crashGuard().recovered();
     var _ = services.runtime().spawn("recovery", () -> hosts.values().forEach(RunHost::loadShadow));
@@ -157,7 +160,7 @@ public final class Runs {
     return hosts.remove(run);
   }
 
-  /** What a variable of an open run holds before it is assigned, as JSON; null if this node cannot tell. Any thread. */
+  /** Returns the initial value of an open run's variable as JSON, or null if it is unknown here. Any thread. */
   public byte @Nullable [] initialValue(long run, String variable) {
     RunHost host = hosts.get(run);
     if (host != null && isQueued(host)) {
@@ -185,10 +188,10 @@ public final class Runs {
   }
 
   /**
-   * Whether an open run has neither waited for anything nor asked for a side effect yet. Any thread.
+   * Returns whether an open run has neither waited nor called a side effect yet. Any thread.
    *
-   * @param recorded how many positions its journal has
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node will know in a moment
+   * @param recorded the number of positions in the run's journal
+   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the journal
    */
   public boolean hasJustStarted(long run, long recorded) {
     RunHost host = hosts.get(run);
@@ -196,9 +199,9 @@ public final class Runs {
   }
 
   /**
-   * As what an open run will read a signal that comes now; null if this node cannot tell. Any thread.
+   * Returns the type as which an open run would decode a signal sent now, or null if it is unknown here. Any thread.
    *
-   * @param first whether no other signal waits in the run's inbox
+   * @param first whether the run's inbox holds no other signal
    */
   public @Nullable Type signalType(RunInfo info, String signal, boolean first) {
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
@@ -207,12 +210,12 @@ public final class Runs {
     return host == null ? declared : liveView(host).signalType(signal, first);
   }
 
-  /** As what the code of a type says that it reads a signal; null if it does not say. */
+  /** Returns the value type that a workflow type declares for a signal, or null if it declares none. */
   public static @Nullable Type declaredSignalType(WorkflowType<?, ?> type, String signal) {
     return type.code() instanceof SignalTypes known ? known.signalType(signal) : null;
   }
 
-  /** Hands what was applied to the run that it concerns. */
+  /** Dispatches an applied event to the run or service that it affects. */
   public void applied(Applied event) {
     switch (event) {
       case Applied.Started started -> {
@@ -246,7 +249,7 @@ public final class Runs {
         sleeping.onRunAsleep(rested.wakeMs());
       }
       case Applied.Woken woken -> {
-        // A replica that could not be forgotten is still there.
+        // The replica still exists if it could not be dropped when the run went to sleep.
         if (!hosts.containsKey(woken.info().run())) {
           startReplica(woken.info(), woken.head());
         }
@@ -300,12 +303,12 @@ public final class Runs {
     }
   }
 
-  /** All that follows from the last entries was {@linkplain #applied told}. */
+  /** Called after all events of a batch of entries have been {@linkplain #applied dispatched}. */
   public void onBatchApplied() {
     services.permits().processEvents();
   }
 
-  /** What was applied last has changed a run, which has this revision now. */
+  /** Records the new revision of a run that the last applied entries changed. */
   public void setRevision(long run, long revision) {
     RunHost host = cachedHost(run);
     if (host != null) {
@@ -313,12 +316,12 @@ public final class Runs {
     }
   }
 
-  /** That node leads, as far as this one knows. */
+  /** Records the node ID of the current leader. */
   public void setLeader(long node) {
     leader = node;
   }
 
-  /** This node leads and has applied an entry of its own term. */
+  /** Called when this node is the leader and has applied an entry of its own term. */
   public void activate(long term) {
     services.proposer().setLeaderTerm(term);
     services.ownership().setLeaderTerm(term);
@@ -327,7 +330,9 @@ public final class Runs {
     retention.activate(term);
   }
 
-  /** Other processes act for some runs from now on: those for which this one does may go on where their journals end. */
+  /**
+   * Notifies all runs of an ownership change. Those that this process owns continue from the end of their journals.
+   */
   public void ownershipChanged() {
     pendingActivations.clear();
     hosts.forEach(
@@ -339,18 +344,18 @@ public final class Runs {
     scheduleActivationBatch();
     services.permits().onOwnershipChanged();
     services.effectGuard().onOwnershipChanged();
-    // Effects that were held back begin again only where this process still acts.
+    // Effects that were held back resume only in slots that this process still owns.
     slotHandoff.ownershipChanged();
     if (services.ownership().owners().isInEffect() && services.ownership().ownsAnyWorkflows()) {
-      // There may be more to give: a new cluster shares its work at once.
+      // Renew at once: there may be more slots to hand off, and a new cluster should spread its work quickly.
       services.ownership().lease().renewNow(answered -> {});
     }
     sleeping.scheduleSweep();
   }
 
   /**
-   * Runs that wait for a time, a signal or a child hear of it afterwards, some at a time and on a thread that is queued behind
-   * those which were woken before: so it does not matter to a run that works how many others sleep when a leader dies.
+   * Notifies the next batch of runs that wait for a timer, a signal or a child. The task queues behind the threads
+   * that were already woken, so the number of idle runs does not delay busy ones during a failover.
    */
   private void scheduleActivationBatch() {
     if (!pendingActivations.isEmpty()) {
@@ -372,7 +377,7 @@ public final class Runs {
     scheduleActivationBatch();
   }
 
-  /** This node does not lead any more. */
+  /** Called when this node is no longer the leader. */
   public void deactivate() {
     services.proposer().setLeaderTerm(Proposer.PASSIVE);
     services.ownership().setLeaderTerm(Ownership.PASSIVE);
@@ -380,8 +385,8 @@ public final class Runs {
   }
 
   /**
-   * The state was replaced: runs go on where they stand in it, new ones begin, and those that ended, sleep or vanished
-   * are let go.
+   * Reconciles the replicas with a restored snapshot. Existing runs continue from their restored heads and new runs
+   * get replicas. Replicas of finished, sleeping and deleted runs are dropped.
    */
   public void restored(Map<RunInfo, RunHead> awake) {
     versionProbe.clear();
@@ -407,9 +412,9 @@ public final class Runs {
   }
 
   /**
-   * The node goes down.
+   * Stops all replicas because the node is shutting down.
    *
-   * @param abandon leaves threads where they are, as if the process had died
+   * @param abandon whether to leave threads as they are, as if the process had died
    */
   public void stop(boolean abandon) {
     services.proposer().setLeaderTerm(Proposer.PASSIVE);
@@ -424,22 +429,26 @@ public final class Runs {
 
   // ------------------------------------------------------------------------------------------- any thread
 
-  /** The state could not be read. If that was for a workflow's code, it is not to hear of it: the fault is this node's. */
+  /** Reports a failed read of the state. The fault is this node's, so workflow code must not see the exception. */
   public static void readFailed(StorageException failure) {
     Branch.abortCurrentOnReadFailure(failure);
   }
 
-  /** Rule <b>Transfer</b>: stops the effects of this activation for good. Returns its term, 0 if there is none. */
+  /**
+   * Permanently stops the side effects of this term before a leadership transfer (rule <b>Transfer</b>).
+   *
+   * @return the term, or 0 if this node is not the active leader
+   */
   public long prepareLeadershipTransfer() {
     long term = services.proposer().leaderTerm();
-    // Where workflows have owners, effects do not rest on the leader's lease.
+    // With an owner table, side effects do not depend on the leader lease.
     if (term != Proposer.PASSIVE && !services.ownership().owners().isInEffect()) {
       services.effectGuard().stopForLeadershipTransfer(term);
     }
     return term;
   }
 
-  /** Stops all effects for good: the node is about to close. */
+  /** Permanently stops all side effects because the node is about to close. */
   public void stopEffects() {
     services.permits().beginShutdown();
     if (services.ownership().owners().isInEffect()) {
@@ -450,13 +459,16 @@ public final class Runs {
   }
 
   /**
-   * Prepares for the end of this node: no effect begins any more that may run only once; others go on beginning, since the
-   * next leader can repeat them. To be asked again until the outcomes of those under way are committed.
+   * Starts or continues draining this node for shutdown. The caller polls until this method returns true.
    *
-   * <p>Where every node acts, no effect begins at all: this process gives its workflows away as soon as nothing of them is under way. If
-   * nobody takes them, it waits for their effects, and for those of others that close.
+   * <p>If only the leader executes workflows, no further at-most-once effect starts. Other effects still start,
+   * because the next leader can repeat them.
    *
-   * @return whether they are
+   * <p>If all nodes execute workflows, no effect starts, and this process hands off each slot as soon as it has
+   * nothing in flight. If no node takes the slots, this process waits for their effects and for those of other closing
+   * nodes.
+   *
+   * @return whether the outcomes of the effects in flight are committed, so that the node can stop
    */
   public boolean tryDrain() {
     Ownership ownership = services.ownership();
@@ -471,27 +483,27 @@ public final class Runs {
     return !busy && ownership.lease().canExit(ownership.ownsAnyWorkflows());
   }
 
-  /** Hands so many slots of workflow ids to another process, of those in which nothing is under way. */
+  /** Hands off up to {@code slots} slots to another process; see {@link SlotHandoff}. */
   public void handOffSlots(Holder to, int maxSlots, BitSet candidates) {
     slotHandoff.handOff(to, maxSlots, candidates);
   }
 
-  /** The cluster has this id. Said before any run moves that began with it. */
+  /** Sets the cluster ID. Called before any run that was started under this ID executes. */
   public void setClusterId(String known) {
     services.clusterId().set(known);
   }
 
-  /** From now on, {@code told} brings reports of replicas that have diverged to the leader. It must be quick: a run's lock is held. */
+  /** Sets the callback that sends divergence reports to the leader. It must be fast: a run's lock is held. */
   public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     watchdog.setDivergenceReporter(reporter);
   }
 
-  /** How many replicas have done something else than was recorded, since the node began. */
+  /** Returns how many replicas have diverged from their journals since the node started. */
   public long divergenceCount() {
     return watchdog.divergenceCount();
   }
 
-  /** What keeps the replica of a run from going on here, or null. */
+  /** Returns the problem that prevents the local replica of a run from continuing, or null. */
   public @Nullable RunProblem problem(long run) {
     RunHost host = hosts.get(run);
     RunProblem problem = host == null ? null : liveView(host).problem();
@@ -503,14 +515,14 @@ public final class Runs {
     return problem;
   }
 
-  /** As what the side effect is known outside that a run begins at a position. */
+  /** Returns the idempotency key of the side effect that a run starts at a position. */
   public String operationKey(RunInfo run, BranchPath branch, long position) {
     return services.operationKey(run, branch, position);
   }
 
   /**
-   * What the branches of an open run do, in order, at most {@code limit} of them; nothing if it sleeps, or if this node does not run
-   * its code.
+   * Returns the activities of up to {@code limit} branches of an open run, in order. The list is empty if the run is
+   * sleeping or this node does not execute its code.
    */
   public List<RunActivity> activities(long run, int limit) {
     RunHost host = hosts.get(run);
@@ -523,38 +535,39 @@ public final class Runs {
     }
   }
 
-  /** Whether this node lacks the code of a run because others have it, one of which acts for the run. */
+  /** Returns whether this node lacks a run's code, and another node that has the code owns the run. */
   public boolean isCodeOnlyElsewhere(RunInfo run) {
     Holder owner = services.ownership().owners().owner(run.ownerSlot());
     return run.ownerSlot() != run.slot() && types.find(run.type(), run.version()) == null && owner != null && !owner.equals(Holder.NOBODY);
   }
 
-  /** Which way an open run goes at a changed place of its code; null if that is not known yet, and to be asked again in a moment. */
+  /** Returns which path an open run takes at a {@code changed} call, or null if the caller must retry shortly. */
   public @Nullable ChangePath probeChangePath(RunInfo run, String changeId) {
     return versionProbe.probe(run, changeId);
   }
 
-  /** Whoever asks for this run again is to hear the newest. */
+  /** Discards the cached result of {@link #probeChangePath}, so that the next request probes the run again. */
   public void invalidateChangePath(long run, String changeId) {
     versionProbe.invalidate(run, changeId);
   }
 
   /**
-   * Refuses to say that runs have not passed a changed place if no code has come to one of this id since this node began.
+   * Checks that workflow code has reached this change ID since the node started. Otherwise the node must not claim
+   * that no run takes the old path.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST}
+   * @throws RefusedException with code {@code BAD_REQUEST} if the change ID is unknown
    */
   public void requireKnownChangeId(String changeId) {
     if (!changes.has(changeId)) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "no workflow code has come to changed(\"" + changeId + "\") on node " + services.config().node() + " since that began, so it cannot"
-              + " tell which runs had passed the place before: see whether the id is right and the node has the changed code, or ask again when"
-              + " a run has come there");
+          "no workflow code has come to changed(\"" + changeId + "\") on node " + services.config().node()
+              + " since the node started, so it cannot tell which runs take the old path. Check the change ID and that"
+              + " the node has the new code, or retry after a run has reached the call");
     }
   }
 
-  /** The threads that work for a run here, at most {@code limit}; none unless it is active here. */
+  /** Returns up to {@code limit} busy threads of a run; none unless this process owns the run. */
   public List<RunThread> threads(long run, int limit) {
     RunHost host = hosts.get(run);
     return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE ? List.of() : liveView(host).threads(limit);
@@ -567,17 +580,17 @@ public final class Runs {
     return new LiveRun(host, services, node);
   }
 
-  /** What this node does about a run that is open; null if it does nothing, as the run sleeps. */
+  /** Returns the state of the local replica of an open run, or null if the run is sleeping. */
   public RunReplica.@Nullable State state(long run) {
     RunHost host = hosts.get(run);
     return host == null ? null : liveView(host).state();
   }
 
   /**
-   * An operator's decision about a replica that cannot go on: it is built again from the journal, or this node stops
-   * following the run until it is active.
+   * Applies an operator's decision to a blocked replica.
    *
-   * @return whether there was a problem to decide about
+   * @param again true to rebuild the replica from the journal; false to stop shadowing the run until this node owns it
+   * @return whether the replica had a problem that the decision applies to
    */
   public boolean resolveBlocked(long run, boolean rebuild) {
     if (rebuild) {
@@ -587,22 +600,22 @@ public final class Runs {
     return host != null && host.unblock(rebuild);
   }
 
-  /** How many runs have a thread here that does not come out of the workflow's code. */
+  /** Returns how many runs have a thread that is stuck in workflow code on this node. */
   public long stuckCount() {
     return watchdog.stuckCount();
   }
 
-  /** How many replicas cannot go on here. */
+  /** Returns how many replicas are blocked on this node. */
   public long blockedCount() {
     return watchdog.blockedCount();
   }
 
-  /** For how long the first of them has not gone on, in milliseconds; 0 if there is none. */
+  /** Returns how long the longest-blocked replica has been blocked, or 0 if none is. */
   public long longestBlockedMs() {
     return watchdog.longestBlockedMs();
   }
 
-  /** Whether this one has a replica in memory. Any thread. */
+  /** Returns whether this run has a replica in memory. Any thread. */
   public boolean isAwake(String workflowId, long run) {
     RunHost host = hosts.get(run);
     return host != null && host.info().workflowId().equals(workflowId);
@@ -618,22 +631,22 @@ public final class Runs {
     return memory;
   }
 
-  /** How many runs have a replica in memory. */
+  /** Returns how many runs have a replica in memory. */
   public int awakeCount() {
     return hosts.size();
   }
 
-  /** How many bodies of effects run here after their workflows have stopped waiting. */
+  /** Returns how many side effects are still running here although their workflows no longer wait for them. */
   public int abandonedEffects() {
     return services.effectGuard().abandonedCount();
   }
 
-  /** How many effects run here. */
+  /** Returns how many side effects are running on this node. */
   public int effectsInFlight() {
     return services.effectGuard().runningCount();
   }
 
-  /** For how long the oldest of them runs, in milliseconds; 0 if there is none. */
+  /** Returns how long the oldest side effect in flight has been running, or 0 if there is none. */
   public long oldestEffectMs() {
     return services.effectGuard().oldestEffectAgeNanos() / NANOS_PER_MS;
   }

@@ -24,37 +24,40 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Lets runs sleep that wait for long, and wakes them in time. A run that sleeps has no thread on any node and nothing
- * in memory; it is an entry of an index in the store.
+ * Puts long-waiting runs to sleep and wakes them in time. A sleeping run has no threads or memory on any node; it is
+ * only an entry of an index in the store.
  *
- * <p>Both steps are commands: a run is laid to sleep by the process that acts for it, whose threads know how they wait, and woken by
- * the leader. So every replica lets its thread go at the same place in the
- * log and has it back at the same place, and a node that starts knows from the store which runs need a thread.
- * Something that is applied to a sleeping run wakes it as well.
+ * <p>Both steps are commands. The run's owner proposes sleep, because its threads know what they wait for, and the
+ * leader proposes the wakeup. Every replica therefore drops and recreates its threads at the same log position, and a
+ * starting node learns from the store which runs need threads. Any command that is applied to a sleeping run also
+ * wakes it.
  *
- * <p>The active node looks only when there is something to see: at threads some time after they began to wait, at the
- * index when the first of its times has come.
+ * <p>An idle node does not poll. The owner examines threads some time after they start waiting, and the leader reads
+ * the index when its earliest entry is due.
  */
 public final class SleepingRuns {
-  /** How long before its time a run is woken at most, so that every replica has gone through its journal by then. */
+  /** The maximum time by which a run is woken early, so that every replica has replayed it when its timer is due. */
   static final long MAX_WAKE_AHEAD_MS = 1_000;
 
-  /** How many runs are woken at a time. */
+  /** The maximum number of runs woken per batch. */
   static final int WAKE_BATCH_SIZE = 2_000;
 
-  /** How soon the index is looked at again while there is something due in it. */
+  /** The delay between scans of the index while it has due entries. */
   static final long RECHECK_MS = 200;
 
-  /** How many runs are laid to sleep at a time: those that work share the log and the processor with them. */
+  /** The maximum number of runs put to sleep per batch, because busy runs compete with them for the log and CPU. */
   static final int SLEEP_BATCH_SIZE = 200;
 
-  /** Of how many branches is kept what they wait for while their run sleeps. */
+  /** The maximum number of branches whose activities are stored while their run sleeps. */
   public static final int MAX_STORED_ACTIVITIES = 10;
 
-  /** How many effects of a run that sleeps may wait for places. Each that gets its own wakes all branches, and rewrites the list of turns. */
+  /**
+   * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all branches and
+   * rewrites the list of queue positions.
+   */
   private static final int MAX_AWAITED_PERMITS = 100;
 
-  /** How soon idle threads are looked at again at the earliest, and the next part of many. */
+  /** The minimum delay between sweeps for idle runs, and the delay between the batches of one sweep. */
   private static final long MIN_SWEEP_MS = 20;
 
   private static final Logger LOG = QueuedLog.of(SleepingRuns.class);
@@ -62,7 +65,7 @@ public final class SleepingRuns {
   private final RunServices services;
   private final EngineConfig.Sleep settings;
 
-  /** Less than what makes a run sleep, or it would fall asleep again at once. */
+  /** Less than the minimum sleep time, so that a woken run does not go back to sleep at once. */
   private final long wakeAheadMs;
 
   private final Collection<RunHost> hosts;
@@ -71,7 +74,7 @@ public final class SleepingRuns {
   private final AtomicBoolean sweeping = new AtomicBoolean();
   private final AtomicBoolean checking = new AtomicBoolean();
 
-  /** No sleeping run is to be woken before this. Any number of runs may be added, so it only ever moves back. */
+  /** No sleeping run is due before this time. A run that goes to sleep can only lower it. */
   private volatile long earliestWakeMs = Long.MIN_VALUE;
 
   SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
@@ -82,16 +85,16 @@ public final class SleepingRuns {
     this.memory = memory;
   }
 
-  /** This node became active: whatever sleeps is its business now. */
+  /** Called when this node becomes the active leader, which is responsible for waking all sleeping runs. */
   void activate() {
     earliestWakeMs = Long.MIN_VALUE;
     scheduleCheck(0);
     scheduleSweep();
   }
 
-  // ---------------------------------------------------------------------------------------------- to sleep
+  // ------------------------------------------------------------------------------------------------ sleeping
 
-  /** A thread begins to wait. Any thread, with a run's lock held. */
+  /** Schedules a sweep for idle runs because a thread starts waiting. Any thread; a run's lock may be held. */
   public void scheduleSweep() {
     if (services.ownership().ownsAnyWorkflows() && sweeping.compareAndSet(false, true)) {
       services.runtime().schedulePoll(Math.max(MIN_SWEEP_MS, settings.idleMs()), this::sweep);
@@ -104,10 +107,10 @@ public final class SleepingRuns {
   }
 
   /**
-   * One part of a sweep.
+   * Processes one batch of a sweep.
    *
-   * @param remaining who was not looked at yet
-   * @param found whether another one waits
+   * @param left the hosts that have not been examined yet
+   * @param found whether an earlier batch found an idle run
    */
   private void sweep(Iterator<RunHost> remaining, boolean found) {
     if (!services.ownership().ownsAnyWorkflows()) {
@@ -145,7 +148,7 @@ public final class SleepingRuns {
     return idle != null;
   }
 
-  /** If the proposal is refused, the next look finds the run as it was. */
+  /** Proposes that a run goes to sleep. If the proposal is refused, the next sweep finds the run again. */
   private void proposeSleep(RunHost host, IdleState idle, long nowMs) {
     services.propose(
         new Command.Sleep(
@@ -154,17 +157,17 @@ public final class SleepingRuns {
   }
 
   /**
-   * How a run waits.
+   * The wait state of an idle run.
    *
-   * @param nanos for how long already
-   * @param untilMs for which time; {@code RunHead.NEVER} if for none
-   * @param revision of the run: if it changes, its threads have something to look at
-   * @param epoch on whose behalf this process acts for it
-   * @param awaitedPermits for which its effects wait
+   * @param nanos how long the run has been idle
+   * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
+   * @param revision the run's revision; if it changes, the run's threads have something to process
+   * @param epoch the epoch under which this process owns the run
+   * @param places the permits that its effects are waiting for
    */
   private record IdleState(long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
 
-  /** How all threads of a run wait; null if they do not, or not for long enough. */
+  /** Returns a run's wait state, or null unless all its threads are waiting and no timer is due too soon. */
   private @Nullable IdleState idleState(RunHost host, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
       Residency.Suspension suspension = host.residency().suspension();
@@ -204,7 +207,9 @@ public final class SleepingRuns {
     return untilMs - services.clock().nowMs() < minSleepMs ? null : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
   }
 
-  /** What a run waits for: that could not be told once its threads are gone. Release 0.1.0 would not keep it. */
+  /**
+   * Returns a run's activities, which cannot be derived once its threads are gone. Release 0.1.0 cannot store them.
+   */
   private List<RunActivity> activities(RunHost host) {
     if (services.capabilities().format() == Format.FIRST) {
       return List.of();
@@ -214,9 +219,9 @@ public final class SleepingRuns {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- to wake
+  // -------------------------------------------------------------------------------------------------- waking
 
-  /** A run sleeps from now on. */
+  /** Called when a run has gone to sleep until {@code wakeMs}. */
   void onRunAsleep(long wakeMs) {
     if (wakeMs < earliestWakeMs) {
       earliestWakeMs = wakeMs;
@@ -264,14 +269,14 @@ public final class SleepingRuns {
       checking.set(false);
       if (services.proposer().isLeader()) {
         // The next write to the store fails too, and stops the node.
-        LOG.warn("node {} could not look for sleeping runs", services.config().node(), failed);
+        LOG.warn("node {} could not scan for sleeping runs that are due", services.config().node(), failed);
       }
     }
   }
 
   private void proposeWakeups() {
     long untilMs = services.clock().nowMs() + wakeAheadMs + 1;
-    // Set before reading: a run that is laid to sleep meanwhile moves it back.
+    // Reset before reading, so that a run that goes to sleep concurrently can lower it.
     earliestWakeMs = RunHead.NEVER;
     List<DueIndex.SleepingRun> due = services.reader().dueIndex().runsToWake(untilMs, memory.limitWaking(WAKE_BATCH_SIZE));
     for (DueIndex.SleepingRun run : due) {

@@ -14,39 +14,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands slots of workflow ids to other processes. Rule <b>Give</b>: no side effect of their runs is under way then, its outcome
- * included, and none begins before it is known what became of the command. So moving a workflow interrupts and repeats nothing.
+ * Hands off slots to other processes without interrupting or repeating a side effect. Rule <b>Give</b>: a slot is
+ * handed off only while none of its runs has an effect or its outcome in flight, and no effect starts in the slot
+ * until the fate of the command is known.
  *
- * <p>Slots with open runs go in proportion to the others, or those that always have something to do would never move. Where an effect
- * runs the slot follows when it has ended: see {@code EffectGuard.setPendingHandoff}.
+ * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots would never move.
+ * A slot with a running effect is handed off when the effect has ended; see {@link EffectGuard#setPendingHandoff}.
  */
 final class SlotHandoff {
-  /** How long slots may wait for their effects to end. */
+  /** How long a pending handoff waits for effects to end. */
   private static final long PENDING_TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long RETRY_MS = 10;
 
-  /** How long a gift is followed by none, for each open run: every node looks at all of them when the table has changed. */
+  /** The pause after a handoff, per awake run: every node visits all its runs when the owner table changes. */
   private static final long PAUSE_PER_RUN_NANOS = 10_000;
 
   private final RunServices services;
   private final Collection<RunHost> hosts;
 
-  /** What is being given. Guarded by this. */
+  /** The slots whose handoff is in flight. Guarded by this. */
   private BitSet slotsInFlight = new BitSet();
 
-  /** The version of the table that it is given from. Guarded by this. */
+  /** The version of the owner table on which that handoff is based. Guarded by this. */
   private long baseVersion;
 
-  /** Who gets the slots whose effects have yet to end, and since when they wait. Guarded by this. */
+  /** The process that receives the pending slots once their effects have ended. Guarded by this. */
   private @Nullable Holder target;
 
   private long pendingSinceNanos;
 
-  /** Whether the heir has had slots: one that has none then has died. */
+  /** Whether the target has owned slots. If it has and now owns none, it has died. */
   private boolean targetHadSlots;
 
-  /** Which slots it may get: others are not for it. */
+  /** The only slots that the target may receive. */
   private BitSet eligibleSlots = new BitSet();
 
   SlotHandoff(RunServices services, Collection<RunHost> hosts) {
@@ -55,18 +56,19 @@ final class SlotHandoff {
     services.effectGuard().onHandoffReady(this::handOffReadySlots);
   }
 
-  /** Does what {@link io.raftoral.workflow.engine.owners.OwnerLease.HandoffHandler} says. Any thread. */
+  /** Implements {@code OwnerLease.HandoffHandler}. Any thread. */
   void handOff(Holder to, int maxSlots, BitSet candidates) {
     Ownership ownership = services.ownership();
     OwnerTable owners;
     BitSet slots;
-    // A process that closes asks again in a moment. Until then busy slots must not take the turns of those that are free.
+    // A closing process retries shortly. Until then, skip busy slots so that they do not displace idle ones.
     BitSet waiting = services.effectGuard().isDrainingAll() ? busySlots(ownership.owners().slots(ownership.self())) : new BitSet();
     synchronized (this) {
       if (!slotsInFlight.isEmpty()) {
         return;
       }
-      // Not before: what was given meanwhile would be given again, which changes nothing, so that nobody would hear of it.
+      // Read the table only now. With an older one, a slot could be handed off twice; the second command would change
+      // nothing, so no event would ever release the slot.
       owners = ownership.owners();
       BitSet own = owners.slots(ownership.self());
       if (candidates.isEmpty()) {
@@ -95,7 +97,10 @@ final class SlotHandoff {
     propose(slots, to, owners);
   }
 
-  /** Chooses so many slots, those first that are chosen already, and of those with open runs their part. */
+  /**
+   * Fills {@code chosen} to {@code most} slots, keeping earlier choices and including slots with open runs in
+   * proportion.
+   */
   private void choose(BitSet chosen, BitSet own, int maxSlots) {
     for (int surplus = chosen.cardinality() - maxSlots; surplus > 0; surplus--) {
       chosen.clear(chosen.length() - 1);
@@ -111,7 +116,7 @@ final class SlotHandoff {
     fillUpTo(chosen, open, maxSlots);
   }
 
-  /** Adds slots until there are so many. */
+  /** Adds from {@code slots} until {@code chosen} has {@code most} slots. */
   private static void fillUpTo(BitSet chosen, BitSet slots, long maxSlots) {
     int count = chosen.cardinality();
     for (int slot = slots.nextSetBit(0); slot >= 0 && count < maxSlots; slot = slots.nextSetBit(slot + 1)) {
@@ -122,7 +127,7 @@ final class SlotHandoff {
     }
   }
 
-  /** Effects have ended in slots that were to go, and none has begun since. */
+  /** Hands off the pending slots whose effects have ended. No new effect has started in them since. */
   void handOffReadySlots() {
     OwnerTable owners;
     BitSet slots;
@@ -142,7 +147,7 @@ final class SlotHandoff {
         free.and(eligibleSlots);
         lost.andNot(free);
       } else {
-        services.effectGuard().setPendingHandoff(new BitSet(), 0); // It has died meanwhile.
+        services.effectGuard().setPendingHandoff(new BitSet(), 0); // The target has died in the meantime.
       }
       slotsInFlight = slots;
       baseVersion = owners.version();
@@ -152,7 +157,7 @@ final class SlotHandoff {
     propose(slots, to, owners);
   }
 
-  /** In which of these slots an effect is under way. */
+  /** Returns those of {@code slots} that have an effect in flight. */
   private BitSet busySlots(BitSet slots) {
     BitSet busy = new BitSet();
     for (RunHost host : hosts) {
@@ -166,7 +171,7 @@ final class SlotHandoff {
 
   private void propose(BitSet slots, Holder to, OwnerTable owners) {
     BitSet busy = busySlots(slots);
-    services.effectGuard().addPendingHandoff(busy); // Their effects have ended, and the outcomes are not applied.
+    services.effectGuard().addPendingHandoff(busy); // Their effects have ended, but the outcomes are not applied yet.
     release(busy);
     BitSet given = (BitSet) slots.clone();
     given.andNot(busy);
@@ -182,7 +187,7 @@ final class SlotHandoff {
             new ProposalListener() {
               @Override
               public void appended(long term, long index) {
-                // The table says when it is applied.
+                // The change of the owner table signals that the command was applied.
               }
 
               @Override
@@ -193,8 +198,9 @@ final class SlotHandoff {
   }
 
   /**
-   * The table of owners may have changed. Decided is what became of slots that another process has, and of those that came back to this
-   * one after it gave them: the command, wherever it is, does not count for these any more.
+   * Releases the slots whose handoff is decided, after a possible change of the owner table. A handoff is decided if
+   * another process owns the slot, or if this process owns it under a newer epoch. In both cases the command can no
+   * longer affect the slot, even if it is still in flight.
    */
   void ownershipChanged() {
     BitSet decided = new BitSet();

@@ -15,32 +15,34 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which way open runs go at a changed place of their code. The journal tells that of those alone that take the new way: a run
- * that goes on as before has nothing recorded there, no more than one that has yet to come to the place. Only the code knows where that
- * is. So it goes through the run's journal once more, on a thread of its own that never acts, whether the run sleeps or not.
+ * Determines which path open runs take at a {@code changed} call by replaying their journals.
  *
- * <p>Nothing of this is kept, neither in the state nor for runs that nobody asks about. Any thread.
+ * <p>The journal records only the new path. A run on the old path has no entry for the call, just like a run that has
+ * not reached it, and only the code knows where the call is. A probe therefore replays the run, sleeping or not, in a
+ * separate replica that never becomes active.
+ *
+ * <p>Results are cached briefly and only for requested runs; they are not part of the replicated state. Thread-safe.
  */
 public final class VersionProbe {
-  /** How many journals are gone through at once. */
+  /** The maximum number of concurrent replays. */
   private static final int MAX_CONCURRENT_REPLAYS = 100;
 
-  /** How many answers are kept until the question is complete that they belong to. */
+  /** The maximum number of results cached for searches that are still in progress. */
   private static final int MAX_CACHED_RESULTS = 10_000;
 
-  /** After so long without a question, what is left of the last one is forgotten. */
+  /** Cached results are discarded after this long without a request. */
   private static final long CACHE_IDLE_MS = 10_000;
 
-  /** How long a thread may take to get through a journal, before it is given up. */
+  /** A replay that takes longer than this is abandoned. */
   private static final long REPLAY_TIMEOUT_NANOS = 5_000_000_000L;
 
-  /** More ids than this are not remembered: they are computed, and hardly asked for. */
+  /** The maximum number of change IDs remembered. More than this means computed IDs, which are rarely searched for. */
   private static final int MAX_CHANGE_IDS = 10_000;
 
-  /** Hears where workflow code comes to a changed place. */
+  /** Is notified when workflow code reaches a {@code changed} call. */
   @FunctionalInterface
   public interface ChangeListener {
-    /** The code goes on in this version, 0 for as it was before. */
+    /** Reports the version that the code continues with; 0 is the old path. */
     void onChangeReached(String changeId, int version);
   }
 
@@ -49,7 +51,7 @@ public final class VersionProbe {
   private final RunServices services;
   private final SleepingRuns sleeping;
 
-  /** Not the node's: a run that could not go on is not in its way yet. */
+  /** Separate from the node's watchdog, so that a blocked probe does not count as a blocked run. */
   private final Watchdog watchdog;
 
   // Guarded by this.
@@ -65,7 +67,7 @@ public final class VersionProbe {
     watchdog.setDivergenceReporter(report -> {});
   }
 
-  /** Which changed places any code has come to on this node. */
+  /** The change IDs that any workflow code has reached on this node. */
   static final class KnownChanges implements ChangeListener {
     private final Set<String> ids = ConcurrentHashMap.newKeySet();
 
@@ -81,7 +83,7 @@ public final class VersionProbe {
     }
   }
 
-  /** One run's code, and where it has come to. */
+  /** One replay of a run, and the paths it has taken at one change ID. */
   private final class ProbeReplay implements ChangeListener {
     private final String changeId;
     private final long sinceNanos = services.runtime().nanoTime();
@@ -100,7 +102,7 @@ public final class VersionProbe {
     @Override
     public void onChangeReached(String id, int version) {
       services.changeListener().onChangeReached(id, version);
-      // Branches have threads of their own.
+      // Branches call this concurrently, so each flag is only ever set.
       if (id.equals(changeId) && version > 0) {
         changed = true;
       } else if (id.equals(changeId)) {
@@ -108,7 +110,7 @@ public final class VersionProbe {
       }
     }
 
-    /** What has come of it, null if that is still to be seen. */
+    /** Returns the result, or null while the replay is in progress. Ends the replay once it completes or times out. */
     @Nullable ChangePath pollResult() {
       if (result == null) {
         Boolean replayed = host == null ? Boolean.FALSE : host.isReplayComplete();
@@ -139,7 +141,7 @@ public final class VersionProbe {
     }
   }
 
-  /** Which way a run goes; null if that is not known yet, and to be asked again. */
+  /** Returns which path a run takes, starting a replay if necessary. Returns null if the caller must retry. */
   synchronized @Nullable ChangePath probe(RunInfo info, String changeId) {
     lastRequestNanos = services.runtime().nanoTime();
     Key key = new Key(changeId, info.run());
@@ -183,7 +185,7 @@ public final class VersionProbe {
     }
   }
 
-  /** The question is answered: the next one finds out anew. */
+  /** Discards a result after its search has completed, so that the next search replays the run again. */
   synchronized void invalidate(long run, String changeId) {
     ProbeReplay over = replays.remove(new Key(changeId, run));
     if (over != null) {
@@ -191,13 +193,13 @@ public final class VersionProbe {
     }
   }
 
-  /** Ends all of them. */
+  /** Ends all replays and discards their results. */
   synchronized void clear() {
     replays.values().forEach(ProbeReplay::end);
     replays.clear();
   }
 
-  /** The node goes down; see {@link RunHost#stop}. */
+  /** Stops all replays because the node is shutting down; see {@link RunHost#stop}. */
   synchronized void stop(boolean abandon) {
     replays.values().forEach(each -> each.stop(abandon));
     replays.clear();

@@ -28,22 +28,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Knows which runs do not go on here. Some replicas are blocked: they lack their code, or it does something else than was
- * recorded. Others are stuck, and the watchdog finds them: threads that have been in the workflow's code for too long without
- * asking the engine for anything, in an endless loop or a call that blocks and is no side effect. Such a thread is reported with
- * its stack, in the log, to the listener and in descriptions. It is left alone, since Java has no way to stop it.
+ * Tracks the runs that are blocked or stuck on this node.
  *
- * <p>The thread's stack decides: one that was woken and waits for a processor is in the engine, not in the workflow's
- * code. The watchdog looks only while some thread runs.
+ * <p>A replica is <em>blocked</em> if, for example, its code is missing or diverges from the journal. A thread is
+ * <em>stuck</em> if it has been in workflow code for too long without calling the engine: it is in an endless loop, or
+ * in a blocking call outside a side effect. The watchdog reports a stuck thread with its stack in the log, to the
+ * listener and in run descriptions. It leaves the thread running, because Java cannot stop it.
+ *
+ * <p>The stack decides whether a thread is stuck: one that was woken and is waiting for a CPU is in the engine, not in
+ * workflow code. The watchdog checks only while some thread is running.
  */
 public final class Watchdog {
   private static final Logger LOG = QueuedLog.of(Watchdog.class);
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** How many reports of divergences are kept until they can be sent to the leader: runs begin before requests are served. */
+  /** The maximum number of divergence reports buffered at startup, when runs execute before requests can be sent. */
   private static final int MAX_EARLY_REPORTS = 1_000;
 
-  /** How much of a stack is reported. */
+  /** The maximum number of stack frames reported. */
   private static final int MAX_FRAMES = 32;
 
   private final RunServices services;
@@ -52,15 +54,15 @@ public final class Watchdog {
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private volatile boolean stopped;
 
-  /** How many runs have a thread here that does not come out of the workflow's code. */
+  /** The number of runs with a stuck thread. */
   private final AtomicLong stuckCount = new AtomicLong();
 
-  /** Since when replicas are blocked here, the first one first. Guarded by itself, also with a run's lock. */
+  /** When each replica became blocked, oldest first. Guarded by itself; may be locked while a run's lock is held. */
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
 
   private final AtomicLong diverged = new AtomicLong();
 
-  // Guarded by the first of them.
+  // Guarded by earlyReports.
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
   private @Nullable Consumer<Request.Diverged> divergenceReporter;
 
@@ -70,11 +72,11 @@ public final class Watchdog {
     stuckAfterMs = services.config().stuckAfterMs();
   }
 
-  /** What keeps one run's replica from going on here, if anything does. Guarded by the run's lock. */
+  /** Records whether one run's replica is blocked or stuck, and why. Guarded by the run's lock. */
   public final class Blockage {
     private final RunInfo info;
 
-    /** Only an operator, another release or the end of the run changes this. */
+    /** Why the replica is blocked. Only an operator, a new release or the end of the run resolves this. */
     private @Nullable RunProblem blocked;
 
     /** Why branches wait in place for the value codec, null if none does. They resume without an operator. */
@@ -82,23 +84,23 @@ public final class Watchdog {
 
     private int branchesInKeyWait;
 
-    /** Since when it is, on the group's clock. */
+    /** When the replica became blocked, on the group's clock. */
     private long sinceMs;
 
-    /** What the watchdog has found, null if the thread moves. */
+    /** The watchdog's finding; null unless a thread is stuck. */
     private @Nullable RunProblem stuckAt;
 
-    /** Whether this replica was reported that goes on. */
+    /** Whether a divergence that does not block the replica has been reported. */
     private boolean divergenceReported;
 
-    /** Whether the run is, or this replica: then nothing is noted any more, since it would never be counted out again. */
+    /** Whether the run or this replica has ended. Later problems are not counted, since nothing would uncount them. */
     private boolean ended;
 
     public Blockage(RunInfo info) {
       this.info = info;
     }
 
-    /** What there is to report, or null. */
+    /** Returns the problem to report, or null. */
     public @Nullable RunProblem problem() {
       return blocked != null ? blocked : keyWait != null ? keyWait : stuckAt;
     }
@@ -145,12 +147,12 @@ public final class Watchdog {
       return blocked != null;
     }
 
-    /** Since when the replica is blocked, if it is, on the group's clock. */
+    /** Returns when the replica became blocked, on the group's clock. Meaningful only while it is blocked. */
     long sinceMs() {
       return sinceMs;
     }
 
-    /** The replica cannot go on. If its run is over, it holds nothing up. */
+    /** Marks the replica as blocked. If it has already ended, the problem is reported but not counted. */
     public void block(RunProblem what) {
       if (what.kind() == RunProblem.Kind.DIVERGED) {
         reportDivergence(info, what);
@@ -165,7 +167,7 @@ public final class Watchdog {
       services.listener().runBlocked(node, info.workflowId(), what);
     }
 
-    /** The replica goes on, though it would have done something else. Said once: its code may well do so again and again. */
+    /** Reports a divergence that does not block the replica. Only the first is reported, since it may recur often. */
     public void reportNonBlockingDivergence(RunProblem what) {
       if (!divergenceReported) {
         divergenceReported = true;
@@ -174,7 +176,7 @@ public final class Watchdog {
       }
     }
 
-    /** It can, or need not. */
+    /** Clears the problem because the replica can continue, or no longer needs to. */
     public void clear() {
       updateStuck(null);
       if (blocked != null) {
@@ -183,7 +185,7 @@ public final class Watchdog {
       }
     }
 
-    /** This replica is needed no more. What the watchdog saw just before is too late. */
+    /** Clears all problems of a discarded replica, and ignores findings that arrive later. */
     public void end() {
       clear();
       if (keyWait != null) {
@@ -194,9 +196,9 @@ public final class Watchdog {
     }
 
     /**
-     * Notes what the watchdog has found, null if the thread moves.
+     * Records the watchdog's finding, which is null if no thread is stuck.
      *
-     * @return whether that is new
+     * @return whether the run has just become stuck
      */
     public boolean updateStuck(@Nullable RunProblem found) {
       boolean before = stuckAt != null;
@@ -209,19 +211,19 @@ public final class Watchdog {
     }
   }
 
-  /** How many runs have a thread here that does not come out of the workflow's code. */
+  /** Returns how many runs have a thread that is stuck in workflow code on this node. */
   public long stuckCount() {
     return stuckCount.get();
   }
 
-  /** How many replicas are blocked here. */
+  /** Returns how many replicas are blocked on this node. */
   public int blockedCount() {
     synchronized (blockedSinceNanos) {
       return blockedSinceNanos.size();
     }
   }
 
-  /** For how long the first of them has been, in milliseconds; 0 if none is. */
+  /** Returns how long the longest-blocked replica has been blocked, or 0 if none is. */
   public long longestBlockedMs() {
     synchronized (blockedSinceNanos) {
       return blockedSinceNanos.isEmpty()
@@ -230,12 +232,12 @@ public final class Watchdog {
     }
   }
 
-  /** How many have done something else than was recorded, since the node began. */
+  /** Returns how many replicas have diverged from their journals since the node started. */
   long divergenceCount() {
     return diverged.get();
   }
 
-  /** From now on, {@code told} brings reports of divergences to the leader. */
+  /** Sets the callback that sends divergence reports to the leader, and passes it the buffered reports. */
   void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     synchronized (earlyReports) {
       divergenceReporter = reporter;
@@ -244,10 +246,10 @@ public final class Watchdog {
     }
   }
 
-  /** The cluster keeps divergences with the run: one that ends on other nodes would otherwise leave no trace of them. */
+  /** Has a divergence stored with the run. Otherwise a run that finishes on other nodes would leave no trace of it. */
   private void reportDivergence(RunInfo info, RunProblem problem) {
     diverged.incrementAndGet();
-    // Release 0.1.0 knows no such command.
+    // Release 0.1.0 does not support this command.
     if (services.capabilities().format() != Format.FIRST) {
       Instant now = Instant.ofEpochMilli(services.clock().nowMs());
       RunDivergence divergence = new RunDivergence(services.config().node(), now, problem);
@@ -263,7 +265,7 @@ public final class Watchdog {
     }
   }
 
-  /** A thread begins to run. Any thread, with a run's lock held. */
+  /** Schedules a check because a thread starts running. Any thread; a run's lock may be held. */
   public void scheduleCheck() {
     if (!scheduled.get() && !stopped && scheduled.compareAndSet(false, true)) {
       services.runtime().schedule(Math.max(1, stuckAfterMs / 2), this::checkForStuckThreads);
@@ -289,7 +291,7 @@ public final class Watchdog {
     }
   }
 
-  /** Returns whether a thread of the run runs, or is about to. */
+  /** Checks one run for stuck threads. Returns whether one of its threads is running or about to run. */
   private boolean checkForStuckThreads(RunHost host, long sinceNanos) {
     boolean busy;
     StackTraceElement @Nullable [] stack;
@@ -312,7 +314,7 @@ public final class Watchdog {
     return busy;
   }
 
-  /** Where the first thread is that has been in the workflow's code for too long; null if none is. */
+  /** Returns the stack of the first thread that has been in workflow code for too long, or null. */
   private static StackTraceElement @Nullable [] firstStuckStack(Collection<Branch> branches, long sinceNanos) {
     StackTraceElement @Nullable [] first = null;
     // Every branch is inspected, so that each stuck thread gets its carrier replaced.
@@ -328,9 +330,9 @@ public final class Watchdog {
     StackTraceElement[] shown = ThreadStacks.isInApplicationCode(stack) ? stack : ThreadStacks.fromApplicationFrame(stack);
     return new RunProblem(
         RunProblem.Kind.STUCK,
-        "the thread of " + host.info().workflowId() + " has not come out of the workflow's code for more than "
+        "the thread of " + host.info().workflowId() + " has been in workflow code for more than "
             + stuckAfterMs + " ms, at " + line
-            + "; it loops, or blocks on something that has to be a side effect or one of the context's operations",
+            + "; it is looping, or blocked in a call that must be a side effect or a context operation",
         0,
         "",
         "",
@@ -338,7 +340,7 @@ public final class Watchdog {
         frames(shown, MAX_FRAMES));
   }
 
-  /** The innermost lines of a stack, at most {@code max}, without those of the engine that has called them. */
+  /** Returns up to {@code max} innermost frames of a stack, stopping at the first engine frame. */
   static List<String> frames(StackTraceElement[] stack, int max) {
     List<String> frames = new ArrayList<>();
     for (StackTraceElement frame : stack) {

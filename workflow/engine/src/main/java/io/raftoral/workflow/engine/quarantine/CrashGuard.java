@@ -118,7 +118,7 @@ public final class CrashGuard {
     return false;
   }
 
-  /** Whether a run's code may be replayed to answer a search. */
+  /** Whether a run's code may be replayed by a version probe. */
   public boolean allowsVersionProbe(long run) {
     Suspect suspect = suspects.get(run);
     return !safeMode && (suspect == null || !suspect.isOnProbation());

@@ -47,7 +47,7 @@ public final class Residency {
   private final RunServices services;
   private final SleepingRuns sleeping;
 
-  /** Null before the run begins here. A rehearsal never has one. */
+  /** Null before the run starts here. A version probe never has one. */
   private RunMemory.@Nullable Account account;
 
   /** The estimated size of the present incarnation. */
@@ -85,7 +85,7 @@ public final class Residency {
     account = memory.open(this, host.info().type(), descriptorBytes(), initialBytes());
   }
 
-  /** Ends it. The threads of a shadow that still replays a finished run are no longer counted. */
+  /** Stops accounting. The threads of a shadow that still replays a finished run are no longer counted. */
   void close() {
     endSuspension();
     if (account != null) {
@@ -133,7 +133,7 @@ public final class Residency {
     }
   }
 
-  /** This node has become the run's owner, or is that no longer. */
+  /** Called when this node gains or loses ownership of the run. */
   void ownerChanged() {
     if (account != null) {
       account.setOwned(host.isActive());
@@ -267,14 +267,14 @@ public final class Residency {
 
   // ------------------------------------------------------------------------------------------- loading
 
-  /** Has the run loaded if it is suspended: what it waits for may have happened. */
+  /** Loads the run if it is suspended, because what it waits for may have happened. */
   void resume() {
     if (suspension != null) {
       host.load();
     }
   }
 
-  /** Memory was reserved for the run. Takes the run's lock. */
+  /** Loads the run after memory was reserved for it. Takes the run's lock. */
   public void load() {
     try (ShortLock _ = host.hold()) {
       host.load();

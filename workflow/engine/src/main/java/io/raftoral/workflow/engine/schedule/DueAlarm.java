@@ -11,23 +11,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the state machine that time has passed for something, on the active node: for queues whose rate lets the next run begin, and
- * for processes that have said nothing for long. It may do so twice, or too late after an election; the state machine looks at the
- * group's clock.
+ * Proposes a command on the leader when deadlines pass, so that the state machine can act on them. It is used for
+ * queues whose rate limit allows the next start, and for unresponsive processes. The command may be duplicated, or
+ * late after an election, so the state machine checks the group's clock itself.
  *
- * @param <K> what has a time
+ * @param <K> the key that identifies a deadline
  */
 public final class DueAlarm<K> {
-  /** How soon something is told again that has not answered, in milliseconds. */
+  /** The delay before a key is proposed again if its deadline has not been updated. */
   static final long RETRY_MS = 200;
 
-  /** How many one command tells. */
+  /** The maximum number of keys in one command. */
   private static final int MAX_KEYS_PER_COMMAND = 1_000;
 
-  /** Makes the command. */
+  /** Creates the command to propose. */
   @FunctionalInterface
   public interface CommandFactory<K> {
-    /** Says that the time of all {@code due} has come. */
+    /** Returns a command that reports the keys in {@code due} as due. */
     Command create(long nowMs, List<K> due);
   }
 
@@ -38,10 +38,10 @@ public final class DueAlarm<K> {
   private final Map<K, Long> due = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
 
-  /** When the alarm rings. */
+  /** When the alarm fires. */
   private long alarmMs = Long.MAX_VALUE;
 
-  /** An alarm of a node that is not active. */
+  /** Creates an alarm that stays idle until this node is the active leader. */
   public DueAlarm(EngineRuntime runtime, Proposer proposer, GroupClock clock, CommandFactory<K> commandFactory) {
     this.runtime = runtime;
     this.proposer = proposer;
@@ -49,7 +49,7 @@ public final class DueAlarm<K> {
     this.commandFactory = commandFactory;
   }
 
-  /** The time of something has changed; {@code Long.MAX_VALUE} if it has none any more. The apply thread. */
+  /** Sets the deadline of a key; {@code Long.MAX_VALUE} removes it. Called by the apply thread. */
   public synchronized void setDeadline(K key, long dueMs) {
     if (dueMs == Long.MAX_VALUE) {
       due.remove(key);
@@ -59,14 +59,14 @@ public final class DueAlarm<K> {
     }
   }
 
-  /** The state was replaced, or read when the node started: these have times, and no others. */
+  /** Replaces all deadlines, after the state was loaded at startup or restored from a snapshot. */
   public synchronized void restored(Map<K, Long> all) {
     due.clear();
     due.putAll(all);
     activate();
   }
 
-  /** This node became active. */
+  /** Arms the alarm when this node becomes the active leader. */
   public synchronized void activate() {
     due.values().forEach(this::armNoLaterThan);
   }
@@ -92,7 +92,7 @@ public final class DueAlarm<K> {
     for (Map.Entry<K, Long> each : due.entrySet()) {
       if (each.getValue() <= nowMs && dueNow.size() < MAX_KEYS_PER_COMMAND) {
         dueNow.add(each.getKey());
-        // Until it has answered, or if the command is lost.
+        // Retry unless the applied command sets a new deadline: the command may be lost.
         each.setValue(nowMs + RETRY_MS);
       }
     }

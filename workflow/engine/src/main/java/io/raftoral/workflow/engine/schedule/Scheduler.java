@@ -28,19 +28,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Says when schedules are due, on the active node. It may say so twice, or not at all before leadership moves on: the
- * state machine takes each time once, and a new leader finds in the state what is due.
+ * Proposes a command on the leader whenever a schedule is due. A proposal may be duplicated, or lost in a leader
+ * change: the state machine accepts each due time once, and a new leader finds the due schedules in the state.
  */
 public final class Scheduler {
-  /** How soon it is looked again at something due that was not applied, in milliseconds. */
+  /** The delay before a due schedule is proposed again if its command was not applied. */
   static final long RETRY_MS = 1_000;
 
-  /** How many schedules are looked at a time. */
+  /** The maximum number of schedules examined per scan. */
   static final int MAX_DUE = 1_000;
 
   private static final Logger LOG = QueuedLog.of(Scheduler.class);
 
-  /** No schedule will ever be due; creating one triggers a look. */
+  /** No further scan is needed; creating a schedule triggers one. */
   private static final long NO_RESCAN = -1;
 
   private final EngineRuntime runtime;
@@ -51,8 +51,8 @@ public final class Scheduler {
   private final BooleanSupplier startsAllowed;
 
   /**
-   * The rules of the zones in which schedules are due, as they were when this node last looked. Other nodes may have a
-   * release of Java with others, and a program may replace them while it runs.
+   * The rules of the schedules' time zones, as of this node's last check. Other nodes may run a JDK with different
+   * rules, and an application may replace them at run time.
    */
   private final Map<String, ZoneRules> zones = new ConcurrentHashMap<>();
 
@@ -62,18 +62,18 @@ public final class Scheduler {
   /** The missing queue that was last logged for each schedule. */
   private final Map<String, String> warned = new ConcurrentHashMap<>();
 
-  /** How many looks were asked for since the last one began. */
+  /** The number of scan requests that have not been served yet. */
   private final AtomicInteger scanRequests = new AtomicInteger();
 
-  // Confined to the one look that is under way.
+  // Confined to the running scan; scans never overlap.
   private Map<DueIndex.DueSchedule, Long> proposed = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
   private long checkedTerm = Proposer.PASSIVE;
 
   /**
-   * A scheduler of a node that is not active.
+   * Creates a scheduler that stays idle until this node is the active leader.
    *
-   * @param startsAllowed whether new runs may begin at present
+   * @param admits tells whether new runs may start now
    */
   public Scheduler(
       EngineRuntime runtime,
@@ -90,12 +90,12 @@ public final class Scheduler {
     this.startsAllowed = startsAllowed;
   }
 
-  /** This node became active. */
+  /** Starts scanning when this node becomes the active leader. */
   public void activate() {
     requestScan();
   }
 
-  /** A schedule has changed. */
+  /** Rescans after a schedule has changed. */
   public void changed(Applied.ScheduleChanged schedule) {
     if (proposer.isLeader()) {
       updateFailureState(schedule.id(), schedule.failing(), schedule.missingQueue());
@@ -117,7 +117,7 @@ public final class Scheduler {
     }
   }
 
-  /** The number of schedules whose last two runs failed or whose queue does not exist; 0 if this node is not the leader. */
+  /** Returns how many schedules failed their last two runs or lack their queue; 0 if this node is not the leader. */
   public int failingCount() {
     return proposer.isLeader() ? failures.size() : 0;
   }
@@ -127,7 +127,7 @@ public final class Scheduler {
       try {
         zones.putIfAbsent(zone, ZoneId.of(zone).getRules());
       } catch (DateTimeException unknown) {
-        // Its schedules wait for a node that knows it.
+        // Its schedules wait for a leader that knows the zone.
       }
     }
   }
@@ -157,7 +157,7 @@ public final class Scheduler {
     } catch (RuntimeException failed) {
       if (proposer.isLeader(term)) {
         // The next write to the store fails too, and stops the node.
-        LOG.warn("could not look for schedules that are due", failed);
+        LOG.warn("could not scan for due schedules", failed);
       }
     }
     if (scanRequests.addAndGet(-seen) > 0) {
@@ -202,8 +202,8 @@ public final class Scheduler {
   }
 
   /**
-   * Lets schedules wait for what their zones' present rules say, when this node becomes active and when rules change. What is
-   * proposed is checked again, until nothing is left to propose.
+   * Recomputes due times under the current time zone rules, when this node becomes the leader and when the rules
+   * change. The check is repeated on each scan until it proposes no correction.
    */
   private void applyZoneRules(long term, long nowMs) {
     if (capabilities.format() == Format.FIRST || checkedTerm == term && !haveZonesChanged()) {
@@ -225,7 +225,7 @@ public final class Scheduler {
     checkedTerm = all[0] ? term : Proposer.PASSIVE;
   }
 
-  /** Whether a schedule waits for a time that its zone's rules do not say any more; then another one is proposed. */
+  /** Proposes a new due time if the stored one does not match the zone's current rules. Returns whether it did. */
   private boolean retimeIfStale(Schedule schedule, long nowMs) {
     long dueMs = schedule.progress().nextMs();
     if (dueMs == Schedule.NEVER) {
@@ -233,31 +233,31 @@ public final class Scheduler {
     }
     long passedMs = schedule.progress().passedMs();
     if (passedMs == Schedule.NEVER) {
-      // It has waited since a release that did not keep this.
+      // The due time was set by a release that did not store this field.
       passedMs = Math.min(nowMs, dueMs - 1);
     }
     long nextMs;
     try {
       nextMs = Timings.next(schedule.timing(), passedMs);
     } catch (RuntimeException unknownZone) {
-      // It is said when the schedule is due.
+      // The error is logged when the schedule is due.
       return false;
     }
     if (nextMs == dueMs) {
       return false;
     }
-    String next = nextMs == Schedule.NEVER ? "no time any more" : Instant.ofEpochMilli(nextMs).toString();
-    LOG.info("schedule {} waits for {}, by the present rules of its time zone", schedule.id(), next);
+    String next = nextMs == Schedule.NEVER ? "never" : Instant.ofEpochMilli(nextMs).toString();
+    LOG.info("next due time of schedule {} under the current rules of its time zone: {}", schedule.id(), next);
     proposer.propose(new Command.RetimeSchedule(nowMs, schedule.id(), dueMs, nextMs));
     return true;
   }
 
-  /** What to say of a schedule that is due: which time is the next, and which ones were missed for too long. */
+  /** Builds the command for a due schedule, with its next due time and the times missed beyond the catch-up window. */
   private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
     if (capabilities.format() == Format.FIRST) {
-      // Release 0.1.0 counts the first of them alone.
+      // Release 0.1.0 counts only the first missed time.
       long nextMs = Timings.next(schedule.timing(), Math.max(dueMs, missedMs));
       return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);
     }
@@ -266,7 +266,7 @@ public final class Scheduler {
     return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version, more.lastMs(), more.times());
   }
 
-  /** Proposes what is due, or says why not, {@code aloud} the first time. */
+  /** Proposes the command for a due schedule. If that is impossible and {@code aloud} is set, logs the reason. */
   private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
     Schedule schedule = reader.schedule(due.id());
     if (schedule == null || schedule.progress().nextMs() != due.dueMs()) {
@@ -284,7 +284,7 @@ public final class Scheduler {
       proposer.propose(dueCommand(schedule, nowMs, version));
     } catch (RuntimeException unusable) {
       if (logFailure) {
-        LOG.warn("schedule {} waits: this node cannot tell when it is due next", due.id(), unusable);
+        LOG.warn("schedule {} is blocked: this node cannot compute its next due time", due.id(), unusable);
       }
     }
   }

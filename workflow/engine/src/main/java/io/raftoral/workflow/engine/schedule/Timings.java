@@ -7,17 +7,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** When schedules are due, in milliseconds since 1970. */
+/** Computes the due times of schedules, in milliseconds since the Unix epoch. */
 public final class Timings {
-  /** How many times are counted at once that were missed: it takes some hundred milliseconds. */
+  /** The maximum number of missed times counted in one call, which takes a few hundred milliseconds. */
   static final int MAX_COUNTED = 100_000;
 
   private Timings() {}
 
   /**
-   * The first time after {@code afterMs}, {@link Schedule#NEVER} if there is none.
+   * Returns the first due time after {@code afterMs}, or {@link Schedule#NEVER} if there is none.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if the timing makes no sense here
+   * @throws RefusedException with code {@code BAD_REQUEST} if the timing is invalid on this node
    */
   public static long next(ScheduleTiming timing, long afterMs) {
     Instant next = timing.next(Instant.ofEpochMilli(afterMs));
@@ -25,13 +25,14 @@ public final class Timings {
   }
 
   /**
-   * Times that are left out together.
+   * Consecutive due times that are skipped together.
    *
+   * @param times how many there are
    * @param lastMs the last of them
    */
   record SkippedTimes(long times, long lastMs) {}
 
-  /** The times after {@code afterMs} and up to {@code toMs}; of a cron expression the first {@link #MAX_COUNTED} at most. */
+  /** Counts the due times in {@code (afterMs, toMs]}; at most {@link #MAX_COUNTED} for a cron expression. */
   static SkippedTimes countSkipped(ScheduleTiming timing, long afterMs, long toMs) {
     if (timing instanceof ScheduleTiming.Every every) {
       long periodMs = every.period().toMillis();
@@ -48,9 +49,9 @@ public final class Timings {
   }
 
   /**
-   * The times from {@code fromMs} on and before {@code toMs}.
+   * Returns the due times in {@code [fromMs, toMs)}.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if there are more than {@code max}, or none
+   * @throws RefusedException with code {@code BAD_REQUEST} if there are none, or more than {@code max}
    */
   public static List<Long> between(ScheduleTiming timing, long fromMs, long toMs, int max) {
     List<Long> times = new ArrayList<>();

@@ -1,6 +1,7 @@
 /**
- * Schedules on the active node: when they are due, and who says so. What becomes of a due time is decided by the state
- * machine ({@code engine.state}). The one place that knows cron expressions and time zones. {@code DueAlarm} does the same for queues.
+ * Determines on the leader when schedules are due, and proposes the commands that report it. The state machine
+ * ({@code engine.state}) decides what happens at a due time. This is the only engine package that evaluates cron
+ * expressions and time zones. {@code DueAlarm} does the same job for the deadlines of queues.
  */
 @NullMarked
 package io.raftoral.workflow.engine.schedule;
