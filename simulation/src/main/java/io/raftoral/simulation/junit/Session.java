@@ -32,7 +32,9 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -93,6 +95,9 @@ final class Session {
   private final Setup setup;
   private final Mistakes mistakes;
 
+  /** For each deployment, newest first, the types that its nodes had before. */
+  private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
+
   // When time was leapt over since the last entry was committed.
 
   private long committed;
@@ -133,23 +138,52 @@ final class Session {
 
   /** Lets a node say what it can run, as nodes do in production; runs that begin later have this release's format. */
   private void announce(int node) {
-    await("a leader", () -> control.active() != 0);
-    WorkflowEngine active = engine(control.active());
-    CompletableFuture<?> said =
-        active.requests().execute(new Request.Announce(node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node));
-    await("what node " + node + " can run", said::isDone);
+    Request.Announce request =
+        new Request.Announce(node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node);
+    while (true) {
+      await("a leader", () -> control.active() != 0);
+      int leader = control.active();
+      CompletableFuture<?> response = engine(leader).requests().execute(request);
+      await("the announcement of node " + node, () -> response.isDone() || control.active() != leader);
+      if (response.isDone() && !VirtualCluster.refused(response)) {
+        return;
+      }
+      runFor(Duration.ofMillis(50), () -> false);
+    }
   }
 
-  /** Starts every node anew, one after the other, with these types in place of those of the same name and version. */
-  void deploy(List<WorkflowType<?, ?>> changed) {
-    setup.deploy(changed);
-    mistakes.deployed(setup.types);
-    for (int node = 1; node <= size; node++) {
-      control.kill(node);
-      control.restart(node);
-      announce(node);
-      awaitCatchUp();
+  /** Restarts the nodes one at a time, with these types in place of those of the same name and version. */
+  void deploy(List<Integer> nodes, List<WorkflowType<?, ?>> changed) {
+    Map<Integer, List<WorkflowType<?, ?>>> previous = new TreeMap<>();
+    nodes.forEach(node -> previous.put(node, setup.typesOf(node)));
+    rollbacks.push(previous);
+    nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), changed)));
+  }
+
+  /** Undoes the most recent deployment that has not been undone. */
+  void rollBack() {
+    if (rollbacks.isEmpty()) {
+      throw new IllegalStateException("there is no deployment to roll back; call deploy or deployTo first");
     }
+    rollbacks.pop().forEach(this::restartWith);
+  }
+
+  private void restartWith(int node, List<WorkflowType<?, ?>> types) {
+    setup.deployed.put(node, types);
+    mistakes.deployed(types);
+    control.kill(node);
+    control.restart(node);
+    announce(node);
+    long end = control.committed();
+    await(
+        "the nodes to catch up",
+        () -> IntStream.rangeClosed(1, size).allMatch(each -> !isConnected(each) || applied(each) >= end));
+  }
+
+  /** Whether the node is up and, if there is a leader, not partitioned from it. */
+  private boolean isConnected(int node) {
+    int leader = control.active();
+    return control.isUp(node) && (leader == 0 || leader == node || control.reaches(leader, node));
   }
 
   private boolean isShared() {
@@ -359,7 +393,11 @@ final class Session {
 
   /** The user's workflows on every node. */
   private final class Setup implements EngineSetup {
-    private List<WorkflowType<?, ?>> types;
+    private final List<WorkflowType<?, ?>> types;
+
+    /** The types of the nodes that were deployed to; the others have {@link #types}. */
+    private final Map<Integer, List<WorkflowType<?, ?>>> deployed = new TreeMap<>();
+
     private final List<WorkflowInterceptor> interceptors;
     private final NodeListener listener;
     private final EngineThreads.Kind threads;
@@ -393,12 +431,15 @@ final class Session {
       return types.stream().map(type -> type.withRunsOn(WorkflowType.EVERY_NODE));
     }
 
-    /** What nodes have that start from now on. */
-    private void deploy(List<WorkflowType<?, ?>> changed) {
+    private static List<WorkflowType<?, ?>> replace(List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
       Stream<WorkflowType<?, ?>> kept =
           types.stream()
               .filter(old -> changed.stream().noneMatch(each -> each.name().equals(old.name()) && each.version() == old.version()));
-      types = Stream.concat(kept, forEveryNode(changed)).toList();
+      return Stream.concat(kept, forEveryNode(changed)).toList();
+    }
+
+    private List<WorkflowType<?, ?>> typesOf(int node) {
+      return deployed.getOrDefault(node, types);
     }
 
     @Override
@@ -411,7 +452,7 @@ final class Session {
 
     @Override
     public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
-      return types;
+      return typesOf(node);
     }
 
     @Override

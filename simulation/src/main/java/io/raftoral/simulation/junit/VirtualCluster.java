@@ -383,7 +383,7 @@ public class VirtualCluster implements AutoCloseable {
    * @see Workflow#changed
    */
   public void deploy(WorkflowType<?, ?>... changed) {
-    session().deploy(List.of(changed));
+    deployTo(nodes(), changed);
   }
 
   /**
@@ -394,6 +394,35 @@ public class VirtualCluster implements AutoCloseable {
    */
   public void deploy(Class<?> workflow, Object... dependencies) {
     deploy(WorkflowType.of(workflow, dependencies));
+  }
+
+  /**
+   * Deploys to some nodes only, as a canary or an unfinished rollout does. The other nodes keep their code. A node
+   * that is down is started. See {@link #deploy(WorkflowType...)}.
+   *
+   * @param nodes the names of the nodes, in the order in which they are restarted
+   */
+  public void deployTo(List<String> nodes, WorkflowType<?, ?>... changed) {
+    session().deploy(nodes.stream().map(this::number).toList(), List.of(changed));
+  }
+
+  /**
+   * Deploys a workflow class to some nodes only; see {@link #deployTo(List, WorkflowType...)}.
+   *
+   * @param dependencies the arguments of its constructor
+   */
+  public void deployTo(List<String> nodes, Class<?> workflow, Object... dependencies) {
+    deployTo(nodes, WorkflowType.of(workflow, dependencies));
+  }
+
+  /**
+   * Undoes the most recent {@code deploy} or {@code deployTo}: its nodes are restarted one at a time with exactly the
+   * types that they had before. Calling it again undoes the deployment before that.
+   *
+   * @throws IllegalStateException if there is no deployment to undo
+   */
+  public void rollBack() {
+    session().rollBack();
   }
 
   // ----------------------------------------------------------------------------------------------- faults
