@@ -242,6 +242,7 @@
     <version.jspecify>1.0.1</version.jspecify>
     <version.json-schema-validator>3.0.9</version.json-schema-validator>
     <version.junit>5.14.1</version.junit>
+    <version.lincheck>3.7</version.lincheck>
     <version.mariadb>3.5.11</version.mariadb>
     <version.micrometer>1.17.2</version.micrometer>
     <version.netty>4.2.20.Final</version.netty>
@@ -327,6 +328,8 @@
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${version.awaitility}</version></dependency>
       <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>${version.japicmp}</version><exclusions><exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${version.archunit}</version></dependency>
+      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${version.error-prone}</version></dependency>
+      <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><version>${version.lincheck}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${version.jqwik}</version></dependency>
     </dependencies>
   </dependencyManagement>
