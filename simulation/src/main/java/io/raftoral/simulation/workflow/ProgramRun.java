@@ -52,6 +52,9 @@ final class ProgramRun {
       throw new IllegalStateException("code of version " + version + " runs for " + context.workflowVersion());
     }
     outside.begins(context.workflowId(), context.headers());
+    if (program.startsWith(CompletionWorkload.PROGRAM)) {
+      return CompletionWorkload.run(context, program);
+    }
     ReplicatedVar<Long> updated = context.replicated("updated", Long.class, 0L);
     context.onSignal(
         Program.NOTE,

@@ -90,6 +90,7 @@ public final class RandomWorkflows implements EngineSetup {
   private final List<ScheduleClient> schedules = new ArrayList<>();
   private @Nullable QueueWorkload queue;
   private @Nullable QueueWatch queueWatch;
+  private @Nullable CompletionWorkload completions;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
   private final OwnerHistory owners = new OwnerHistory();
@@ -184,6 +185,9 @@ public final class RandomWorkflows implements EngineSetup {
         upgrade.announce(node);
       }
     }
+    if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has completions").chance(0.2)) {
+      completions = new CompletionWorkload(scene, upgrade::version);
+    }
     for (int number = 1; number <= scheduleCount; number++) {
       ScheduleClient schedule = new ScheduleClient(scene, number, this::scheduled);
       schedules.add(schedule);
@@ -270,6 +274,9 @@ public final class RandomWorkflows implements EngineSetup {
       }
     }
     String waiting = queue == null ? null : queue.waitsFor();
+    if (waiting == null && completions != null) {
+      waiting = completions.waitsFor();
+    }
     if (waiting != null) {
       return waiting;
     }

@@ -3,6 +3,7 @@ package io.raftoral.simulation.workflow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
@@ -34,10 +35,10 @@ class LanguageTest {
   private static final List<Class<?>> API =
       List.of(
           WorkflowContext.class, Effect.class, EffectContext.class, EffectProgress.class, ReplicatedVar.class,
-          ReplicatedList.class, ReplicatedMap.class, ChildWorkflow.class, Saga.class);
+          ReplicatedList.class, ReplicatedMap.class, ChildWorkflow.class, Completion.class, Saga.class);
 
   /** Those that call the API on behalf of programs. */
-  private static final List<Class<?>> SPEAKERS = List.of(ProgramRun.class, RandomWorkflows.class, EffectLedger.class);
+  private static final List<Class<?>> SPEAKERS = List.of(ProgramRun.class, CompletionWorkload.class, RandomWorkflows.class, EffectLedger.class);
 
   /** What programs do not do, and why not. */
   private static final Map<String, String> LEFT_OUT =

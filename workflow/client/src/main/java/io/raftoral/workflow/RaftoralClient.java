@@ -191,6 +191,32 @@ public interface RaftoralClient extends AutoCloseable {
   void signal(String id, String signal, String requestId, String json);
 
   /**
+   * Delivers the result of a {@link Completion}. When this method returns, the response is committed. Repeating the
+   * same response has no effect.
+   *
+   * @param token the value of {@link Completion#token}
+   * @param result the result, sent as JSON
+   * @throws RefusedException with code {@code BAD_REQUEST} if the token or the result is malformed, {@code ID_IN_USE}
+   *     if the completion already has a different response, {@code RUN_ENDED} or {@code UNKNOWN_WORKFLOW}
+   */
+  default void complete(String token, Object result) {
+    throw new UnsupportedOperationException("this client does not support completions");
+  }
+
+  /** Delivers the result of a completion as JSON, which must not be {@code null}; see {@link #complete}. */
+  default void completeJson(String token, String resultJson) {
+    throw new UnsupportedOperationException("this client does not support completions");
+  }
+
+  /**
+   * Fails a completion: {@link Completion#await} throws a {@link SideEffectFailedException} with the message. See
+   * {@link #complete}.
+   */
+  default void fail(String token, String message) {
+    throw new UnsupportedOperationException("this client does not support completions");
+  }
+
+  /**
    * Sends an update to a run and returns the handler's result as JSON.
    *
    * @throws UpdateFailedException if the workflow rejected the update or its handler failed

@@ -119,6 +119,11 @@ public final class Workflow {
     return context().poll(signal, type);
   }
 
+  /** Creates a completion for an external system to respond to; see {@link WorkflowContext#completion(String, Class)}. */
+  public static <T> Completion<T> completion(String name, Class<T> type) {
+    return context().completion(name, type);
+  }
+
   /** Waits until a condition is true; see {@link WorkflowContext#await(BooleanSupplier)}. */
   public static void await(BooleanSupplier condition) {
     context().await(condition);

@@ -186,6 +186,22 @@ public interface WorkflowContext {
     throw unsupported(argument);
   }
 
+  /**
+   * Creates a completion, whose token lets an external system deliver one result to this run. Every call creates a new
+   * token.
+   *
+   * @param name 1 to 64 letters, digits, dots, underscores or dashes; use one result type per name
+   * @param type the result type, which must not be {@code Void}
+   */
+  default <T> Completion<T> completion(String name, Class<T> type) {
+    return completion(name, TypeRef.<T>of(type));
+  }
+
+  /** Creates a completion with a generic result type; see {@link #completion(String, Class)}. */
+  default <T> Completion<T> completion(String name, TypeRef<T> type) {
+    throw new UnsupportedOperationException("this context does not support completion " + name);
+  }
+
   // -------------------------------------------------------------------------------------------- parallel
 
   /**

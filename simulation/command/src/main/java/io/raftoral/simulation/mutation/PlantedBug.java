@@ -57,6 +57,9 @@ public enum PlantedBug {
       new Returns(Names.REPLICA + "RunHost", "isActive", 1), new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
       "an outcome of another thread confirms one's own", new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
+  COMPLETION_MATCHED_BY_NAME(
+      "a completion accepts the response to any completion with its name",
+      new CallAnswers("io.raftoral.workflow.wire.CompletionToken", "signal", "id", 0)),
   // Workflows with owners.
   FORMER_OWNER_COUNTS(
       "an outcome is accepted from an owner whose epoch is over", Profile.OWNERS, new Returns(Names.APPLIER, "fence", 1)),

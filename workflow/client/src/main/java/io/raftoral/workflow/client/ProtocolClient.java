@@ -9,6 +9,7 @@ import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.Names;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -37,6 +38,8 @@ import io.raftoral.workflow.base.Discreet;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.CompletionResponse;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
@@ -47,6 +50,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -157,6 +161,47 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public void signal(String id, String signal, String requestId, String json) {
     accepted(new Request.Signal(id, requestId, signal, bytes(json), false, run, false, by));
+  }
+
+  @Override
+  public void complete(String token, Object result) {
+    completeJson(token, json("the result of a completion", result));
+  }
+
+  @Override
+  public void completeJson(String token, String resultJson) {
+    CompletionToken completion = CompletionToken.parse(token);
+    String what = "the result of completion " + completion.name();
+    try {
+      // The JSON is embedded in the response, so it must be exactly one value.
+      if (PAYLOADS.decode(what, Object.class, bytes(resultJson)) == null) {
+        throw new RefusedException(RefusedException.Code.BAD_REQUEST, what + " must not be null");
+      }
+    } catch (PayloadException malformed) {
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+    }
+    respond("complete", completion, CompletionResponse.ofResult(resultJson));
+  }
+
+  @Override
+  public void fail(String token, String message) {
+    String json = json("the failure of a completion", Objects.requireNonNull(message, "message"));
+    respond("fail", CompletionToken.parse(token), CompletionResponse.ofFailure(json));
+  }
+
+  private void respond(String operation, CompletionToken token, String json) {
+    String id = token.workflowId();
+    Request signal = new Request.Signal(id, token.requestId(), token.signal(), bytes(json), false, run, false, by);
+    try {
+      var ignored = intercepted(0, call(operation, id, token.name()), () -> expected(Answer.Accepted.class, send(signal)));
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.ID_IN_USE) {
+        throw refused;
+      }
+      throw new RefusedException(
+          refused.code(),
+          "completion " + token.name() + " of workflow \"" + id + "\" already has a different response; the first one counts");
+    }
   }
 
   @Override

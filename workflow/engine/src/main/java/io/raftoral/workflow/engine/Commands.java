@@ -25,6 +25,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
@@ -224,6 +225,10 @@ final class Commands {
       return;
     }
     Type type = runs.signalType(info, signal, reader.head(info).requests().pending() == 0);
+    if (type == null && CompletionToken.isResponse(signal)) {
+      // A completion accepts only one response, so a malformed one must be refused whenever the type is known.
+      type = types.seenMessageType(info.type(), info.version(), signal, false);
+    }
     if (type == null) {
       return;
     }

@@ -13,11 +13,11 @@ final class CallKinds {
 
   /** What Raftoral's own calls do at every replica alike, without an effect outside. */
   private static final Pattern INNER =
-      Pattern.compile("now|logger|id|isRunning|version|changed|context|workflow.*|get|size|isEmpty|contains.*");
+      Pattern.compile("now|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
 
   private static final Pattern DURABLE =
       Pattern.compile(
-          "io/raftoral/workflow/(Workflow|WorkflowContext|Effect|Replicated[A-Z]\\w*|ChildWorkflow|WorkflowHandle|Saga)");
+          "io/raftoral/workflow/(Workflow|WorkflowContext|Completion|Effect|Replicated[A-Z]\\w*|ChildWorkflow|WorkflowHandle|Saga)");
 
   private static final Set<String> CONTEXTS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");

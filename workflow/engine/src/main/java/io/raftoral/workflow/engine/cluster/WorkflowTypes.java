@@ -7,6 +7,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
@@ -76,6 +77,7 @@ public final class WorkflowTypes {
                   updates.putAll(seen.updates());
                 }
               }
+              signals.keySet().removeIf(CompletionToken::isResponse);
               Map<String, Type> queries = new TreeMap<>();
               newest.queries().forEach((name, query) -> queries.put(name, query.argumentType()));
               return new TypeDescription(
@@ -116,7 +118,7 @@ public final class WorkflowTypes {
    */
   public @Nullable Type seenMessageType(String type, int version, String name, boolean update) {
     SeenMessages seen = messages.get(new TypeVersion(type, version));
-    return seen == null ? null : seen.unambiguousType(name, update);
+    return seen == null ? null : seen.unambiguousType(CompletionToken.withoutId(name), update);
   }
 
   private static Map<String, String> shapes(Map<String, Type> types) {
@@ -186,7 +188,8 @@ public final class WorkflowTypes {
     /** Signals that different call sites have decoded as different types. */
     private final Set<String> ambiguous = ConcurrentHashMap.newKeySet();
 
-    public void recordSignal(String name, Type type) {
+    public void recordSignal(String signal, Type type) {
+      String name = CompletionToken.withoutId(signal);
       Type known = signals.get(name);
       if (known != null && !known.equals(type)) {
         ambiguous.add(name);

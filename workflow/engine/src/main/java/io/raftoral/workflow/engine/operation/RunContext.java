@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
@@ -249,6 +250,11 @@ public final class RunContext implements RunOfFormat {
       Consumer<A> validator,
       Function<A, R> handler) {
     signals.onUpdate(update, argument, result, validator, handler);
+  }
+
+  @Override
+  public <T> Completion<T> completion(String name, TypeRef<T> type) {
+    return new SignalCompletion<>(this, name, type.type());
   }
 
   // -------------------------------------------------------------------------------------------- branches

@@ -67,7 +67,7 @@ final class SignalDispatcher {
     seenMessages().recordUpdate(update, argument);
   }
 
-  private WorkflowTypes.SeenMessages seenMessages() {
+  WorkflowTypes.SeenMessages seenMessages() {
     return context.services().capabilities().types().seenMessages(context.info());
   }
 
@@ -170,7 +170,7 @@ final class SignalDispatcher {
   }
 
   /** Decodes a value for the workflow's code, which may keep it. */
-  private @Nullable Object deliver(InboxEntry entry, Type type) {
+  @Nullable Object deliver(InboxEntry entry, Type type) {
     context.branch().incarnation().chargeJsonBytes(entry.value().length);
     return decode(entry, type);
   }

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
@@ -169,6 +170,10 @@ public final class Signals {
       requestCancel(to, cancelReason);
     }
     for (InboxEntry entry : writer.inbox(from.info)) {
+      if (CompletionToken.isResponse(entry.name()) && writer.meta.format() >= Format.FOURTH) {
+        // Completions end with their run, so nothing would ever receive this response.
+        continue;
+      }
       byte[] value = reencrypted.getOrDefault(entry.sequence(), entry.value());
       deliver(to, new InboxEntry(entry.sequence(), entry.requestId(), entry.name(), value, entry.update(), entry.strict()));
     }
