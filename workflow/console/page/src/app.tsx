@@ -59,14 +59,14 @@ function TokenForm({ problem, onToken }: { problem: string; onToken: (token: str
           onToken(token.trim());
         }}
       >
-        <h1>Who are you?</h1>
+        <h1>Sign in</h1>
         <label class="field">
-          Token of this console
+          Access token
           <input type="password" autocomplete="off" value={token} onInput={event => set(event.currentTarget.value)} autofocus />
         </label>
         <p class="muted">{problem}</p>
         <button type="submit" class="primary" disabled={token.trim() === ''}>
-          Go on
+          Sign in
         </button>
       </form>
     </main>
@@ -104,7 +104,7 @@ function Shell({ session }: { session: Session }): JSX.Element {
   return (
     <>
       <a class="skip" href="#content" onClick={event => skip(event)}>
-        Skip to the content
+        Skip to content
       </a>
       <header class="bar-top">
         <a class="brand" href="#/">
@@ -130,7 +130,7 @@ function Shell({ session }: { session: Session }): JSX.Element {
         {View === undefined ? (
           <main>
             <p class="empty">
-              There is nothing here. <a href="#/">Go to the overview</a>
+              Page not found. <a href="#/">Go to the overview</a>
             </p>
           </main>
         ) : (
@@ -152,7 +152,7 @@ function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
   ) : (
     <main>
       <p class="notice bad">
-        This view cannot be shown, which is a fault of the page: <Text value={String(error)} />.{' '}
+        This view failed to render because of a bug in the console: <Text value={String(error)} />.{' '}
         <button type="button" class="small" onClick={retry}>
           Try again
         </button>
@@ -216,9 +216,9 @@ function RunningBatch(): JSX.Element | null {
 }
 
 const THEMES: Record<Settings['theme'], { next: Settings['theme']; label: string }> = {
-  system: { next: 'light', label: 'Colours: as the system' },
-  light: { next: 'dark', label: 'Colours: light' },
-  dark: { next: 'system', label: 'Colours: dark' },
+  system: { next: 'light', label: 'Theme: system' },
+  light: { next: 'dark', label: 'Theme: light' },
+  dark: { next: 'system', label: 'Theme: dark' },
 };
 
 function ThemeSwitch(): JSX.Element {
@@ -248,7 +248,7 @@ const STATES: Record<Connection, string> = { connecting: 'Connecting', live: 'Li
 function Liveness(): JSX.Element {
   const state = useConnection();
   return (
-    <span class={'liveness ' + state} role="status" title="Whether the page shows changes as they happen">
+    <span class={'liveness ' + state} role="status" title="Status of live updates">
       {STATES[state]}
     </span>
   );
@@ -261,8 +261,8 @@ const NEWS_MS = 1_500;
 function Full(): JSX.Element | null {
   return useConnection() !== 'full' ? null : (
     <p class="notice lost" role="status">
-      As many pages are open at this console as it can keep up to date. This one works, and does not follow by itself: close some others,
-      or reload it when you need to.
+      This console has reached its limit of pages with live updates. This page still works, but does not refresh itself. Close other pages,
+      or reload this one.
     </p>
   );
 }
@@ -284,9 +284,9 @@ function Lost({ session }: { session: Session }): JSX.Element | null {
   const node = session.node ?? null;
   return (
     <p class="notice bad lost" role="alert">
-      {node === null ? 'This console' : <>Node {<Text value={node} />}</>} does not answer since <Time at={since} />. What you see is from
-      before; the page goes on by itself when it is back.
-      <Consoles nodes={(cluster.data?.nodes ?? []).filter(one => one.node !== node)} before=" The same is at the consoles of " />
+      {node === null ? 'This console' : <>Node {<Text value={node} />}</>} has been unreachable since <Time at={since} />. The data
+      shown may be stale. The page reconnects automatically.
+      <Consoles nodes={(cluster.data?.nodes ?? []).filter(one => one.node !== node)} before=" Open this view on " />
     </p>
   );
 }

@@ -87,7 +87,7 @@ test('A finished run is deleted after a confirmation, and a refusal says why', {
   await button('Delete…').click();
   await button('Delete the run').click();
   await page.getByText('delete the latest run first').waitFor();
-  await button('Leave it').click();
+  await button('Dismiss').click();
 
   await ask(api + '/terminate', {});
   await page.goto(url + '#/run/deleted');

@@ -130,13 +130,13 @@ describe('Forms', () => {
     const colour: Schema = { enum: ['RED', 'BLUE'] };
     assert.throws(() => draftJson(colour, colour, emptyDraft(colour, colour)), /choose one/);
     const payment: Schema = { oneOf: [{ type: 'string' }, { type: 'integer' }] };
-    assert.throws(() => draftJson(payment, payment, emptyDraft(payment, payment)), /choose which kind/);
+    assert.throws(() => draftJson(payment, payment, emptyDraft(payment, payment)), /choose a variant/);
     const flags: Schema = { type: 'array', items: { type: 'boolean' } };
     assert.throws(() => draftJson(flags, flags, [emptyDraft(flags.items!, flags)]), /^Error: 1: choose yes or no$/);
   });
 
   test('say which field has no value', () => {
-    assert.throws(() => draftJson(order, order, emptyDraft(order, order)), /^Error: cents: a number is missing$/);
+    assert.throws(() => draftJson(order, order, emptyDraft(order, order)), /^Error: cents: enter a number$/);
   });
 });
 

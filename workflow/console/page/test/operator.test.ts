@@ -68,7 +68,7 @@ function task(name: string, mouse: () => Promise<unknown>, http: () => Promise<n
     await page.goto('about:blank');
     await page.goto(CONSOLE + '/#/');
     await page.getByRole('region', { name: 'Workflows by type and status' }).waitFor();
-    await page.getByText('Something needs you').waitFor();
+    await page.getByText('Needs attention').waitFor();
     count = { clicks: 0, fields: 0 };
     const begun = performance.now();
     await mouse();
@@ -98,10 +98,10 @@ test('The list of all runs opens, and is narrowed', { skip, timeout: 2 * MINUTE_
     ['first view, with the page itself', 'runs', () => page.goto(CONSOLE + '/#/runs')],
     ['by status', 'FAILED', () => status.getByRole('button', { name: 'Failed' }).click()],
     ['all again', 'runs', () => page.getByRole('link', { name: 'Show all' }).click()],
-    ['by id, after a pause in typing', 'text', () => page.getByRole('searchbox', { name: 'Id or value contains' }).fill('order-99')],
+    ['by id, after a pause in typing', 'text', () => page.getByRole('searchbox', { name: 'ID or value contains' }).fill('order-99')],
     ['and by type', 'type', () => page.getByLabel('Type', { exact: true }).selectOption('order')],
     ['and by time', 'startedFrom', () => page.getByLabel('Started', { exact: true }).selectOption('1h')],
-    ['sorted by id', 'sort', () => page.getByRole('button', { name: 'Id', exact: true }).click()],
+    ['sorted by id', 'sort', () => page.getByRole('button', { name: 'ID', exact: true }).click()],
   ];
   for (const [what, address, change] of times) {
     console.log(what + ': ' + (await listed(change, address)) + ' ms');
@@ -123,7 +123,7 @@ async function finished(batch: string): Promise<number> {
 
 task(
   'see whether all is well',
-  () => page.getByRole('region', { name: 'Health' }).getByText('in trouble, longest').waitFor(),
+  () => page.getByRole('region', { name: 'Health' }).getByText('stuck, oldest').waitFor(),
   async () => {
     await ask('cluster');
     await ask('statistics');
@@ -148,7 +148,7 @@ task(
   'see why one gets nowhere',
   async () => {
     await click(page.getByRole('region', { name: 'Health' }).getByRole('link', { name: /^trouble-/ }).last());
-    await page.getByRole('region', { name: 'Now' }).getByText('the bank does not answer').waitFor();
+    await page.getByRole('region', { name: 'Current activity' }).getByText('the bank does not answer').waitFor();
   },
   async () => {
     await ask('runs/trouble-1');
@@ -161,7 +161,7 @@ task(
   async () => {
     await fill(page.getByLabel(/^Go to the run/), 'trouble-7');
     await page.keyboard.press('Enter');
-    await page.getByRole('region', { name: 'Now' }).getByText('waits for signal').waitFor();
+    await page.getByRole('region', { name: 'Current activity' }).getByText('waiting for signal').waitFor();
   },
   async () => {
     await ask('runs/trouble-7');
@@ -188,7 +188,7 @@ task(
   'restart a failed run from before what failed',
   async () => {
     await click(page.getByRole('button', { name: /^Restart trouble-/ }).first());
-    await click(dialog().getByRole('button', { name: /^Keep \d+/ }));
+    await click(dialog().getByRole('button', { name: /^Restart after position \d+/ }));
     await dialog().waitFor({ state: 'detached' });
   },
   async () => {
@@ -201,7 +201,7 @@ task(
   'restart all that failed likewise',
   async () => {
     await click(page.getByRole('region', { name: 'Workflows by type and status' }).locator('a[href*="status=FAILED"]').first());
-    await click(page.getByLabel('Choose all on this page'));
+    await click(page.getByLabel('Select all on this page'));
     await click(page.getByRole('button', { name: 'Restart…' }));
     await click(dialog().getByRole('button', { name: /^Restart \d+ runs$/ }));
     await page.getByText('Finished').waitFor();
@@ -213,12 +213,12 @@ task(
 );
 
 task(
-  'help a replica that cannot go on',
+  'help a blocked replica',
   async () => {
     await click(page.locator('.health a[href*="diverged"]').first());
     await click(page.locator('td.id a').first());
     await click(page.getByRole('button', { name: /^Retry n\d…$/ }));
-    await click(dialog().getByRole('button', { name: 'Read the journal again' }));
+    await click(dialog().getByRole('button', { name: 'Replay the journal' }));
     await page.locator('.replica.blocked').waitFor({ state: 'detached' });
   },
   async () => {
@@ -232,7 +232,7 @@ task(
   'terminate all that match',
   async () => {
     await click(trouble().last());
-    await click(page.getByLabel('Choose all on this page'));
+    await click(page.getByLabel('Select all on this page'));
     await click(page.getByRole('button', { name: 'Terminate…' }));
     await click(dialog().getByRole('button', { name: /^Terminate \d+ runs?$/ }));
     await page.getByText('Finished').waitFor();

@@ -49,7 +49,7 @@ async function sees(page: Page, text: string | RegExp): Promise<void> {
 }
 
 task('The overview says what needs somebody, and leads there', async page => {
-  await sees(page, 'Something needs you');
+  await sees(page, 'Needs attention');
   await page.getByRole('region', { name: 'Nodes' }).getByText('740 ms ahead').waitFor();
   await page.getByRole('region', { name: 'Health' }).getByText('3 PaymentFailed: payment failed').waitFor();
   await page.getByRole('region', { name: 'Workflows by type and status' }).getByRole('link', { name: '54' }).first().click();
@@ -65,10 +65,10 @@ task('The labels of each node are shown, as text', async page => {
 });
 
 task('A failed run is restarted where the overview shows it', async page => {
-  const needed = page.getByRole('region', { name: 'Runs that need somebody' });
+  const needed = page.getByRole('region', { name: 'Runs that need attention' });
   await needed.getByRole('button', { name: 'Restart order-41' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: /^Keep \d+/ }).click();
-  await sees(page, /The run goes on from position/);
+  await page.getByRole('dialog').getByRole('button', { name: /^Restart after position \d+/ }).click();
+  await sees(page, /The run was restarted from position/);
   assert.match(double.changes.at(-1)!, /^POST \/runs\/order-41\/restart /);
 });
 
@@ -77,10 +77,10 @@ task(
   async page => {
     const ended = { status: 409, code: 'RUN_ENDED', title: 'Run ended', detail: 'it was terminated', retryable: false };
     await page.route(/signals\/decision/, route => route.fulfill({ status: 409, contentType: 'application/problem+json', json: ended }), { times: 1 });
-    const answer = page.getByRole('group', { name: 'Answer with signal decision' });
+    const answer = page.getByRole('group', { name: 'Send signal decision' });
     await answer.getByLabel('by').fill('Mia');
     await answer.getByRole('button', { name: 'approved: no' }).click();
-    await page.locator('.announcement.shown', { hasText: 'Not sent, as the run has ended: decision' }).waitFor();
+    await page.locator('.announcement.shown', { hasText: 'Not sent because the run has finished: decision' }).waitFor();
   },
   '#/run/order-42',
 );
@@ -88,7 +88,7 @@ task(
 task(
   'What a run waits for is answered where it says so',
   async page => {
-    const answer = page.getByRole('group', { name: 'Answer with signal decision' });
+    const answer = page.getByRole('group', { name: 'Send signal decision' });
     assert.ok(await answer.getByRole('button', { name: 'approved: yes' }).isDisabled());
     await answer.getByLabel('by').fill('Mia');
     await answer.getByRole('button', { name: 'approved: no' }).click();
@@ -105,8 +105,8 @@ task(
     await page.locator('tr', { hasText: id }).hover();
     await page.getByRole('button', { name: 'Terminate ' + id }).click();
     await page.getByRole('button', { name: 'Terminate the run' }).click();
-    await sees(page, 'The run was ended');
-    assert.ok(double.changes.at(-1)!.startsWith('POST /runs/' + id + '/terminate {"reason":"while it '), double.changes.at(-1));
+    await sees(page, 'The run was terminated');
+    assert.ok(double.changes.at(-1)!.startsWith('POST /runs/' + id + '/terminate {"reason":"while '), double.changes.at(-1));
   },
   '#/runs?type=money-transfer&status=RUNNING',
 );
@@ -115,10 +115,10 @@ task(
   'A list is narrowed, sorted, and its address shows somebody else the same',
   async page => {
     await page.getByRole('button', { name: 'Running' }).click();
-    await page.getByRole('searchbox', { name: 'Id or value contains' }).fill('RDER-4');
+    await page.getByRole('searchbox', { name: 'ID or value contains' }).fill('RDER-4');
     await sees(page, '1 run match');
-    await page.getByRole('searchbox', { name: 'Id or value contains' }).fill('');
-    await page.getByRole('button', { name: 'Id', exact: true }).click();
+    await page.getByRole('searchbox', { name: 'ID or value contains' }).fill('');
+    await page.getByRole('button', { name: 'ID', exact: true }).click();
     await page.locator('td.id').first().getByText(HOSTILE.quotes).waitFor();
     const ids = await page.locator('td.id').allTextContents();
     const { page: other } = await openTab(browser);
@@ -139,7 +139,7 @@ task(
     await page.keyboard.press('x');
     await page.keyboard.press('j');
     await page.keyboard.press('x');
-    await sees(page, '2 chosen');
+    await sees(page, '2 selected');
     await page.keyboard.press('k');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: 'order-42' }).waitFor();
@@ -148,7 +148,7 @@ task(
 );
 
 task('A part of an id is enough to find its run, and errors lead to the runs that they have hit', async page => {
-  await sees(page, 'Something needs you');
+  await sees(page, 'Needs attention');
   await page.keyboard.press('/');
   await page.keyboard.type('der-41');
   await page.keyboard.press('Enter');
@@ -181,7 +181,7 @@ task(
     await page.reload();
     await page.getByRole('link', { name: 'Mia', exact: true }).click();
     await page.getByRole('button', { name: 'Jonas Weber' }).waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Forget the view Mia' }).click();
+    await page.getByRole('button', { name: 'Delete the view Mia' }).click();
   },
   '#/runs',
 );
@@ -190,7 +190,7 @@ task(
   'Runs that need old or new code are found, once the place in the code is written',
   async page => {
     await page.getByText('More…').click();
-    await page.getByLabel('Before changed("…")').fill('fraud-check');
+    await page.getByLabel('Old path of changed("…")').fill('fraud-check');
     assert.doesNotMatch(page.url(), /unchanged/);
     await page.keyboard.press('Enter');
     await page.waitForFunction(() => location.hash.includes('unchanged=fraud-check'));
@@ -215,8 +215,8 @@ task(
   'What happens within the hour stands beside the schedules',
   async page => {
     const hour = page.getByRole('region', { name: 'In the next hour' });
-    await hour.getByText('goes on after its pause').waitFor();
-    await hour.getByText('tries its side effect again').waitFor();
+    await hour.getByText('resumes after its timer').waitFor();
+    await hour.getByText('retries its side effect').waitFor();
     await hour.getByRole('link', { name: 'order-42' }).click();
     await page.getByRole('heading', { name: 'order-42' }).waitFor();
   },
@@ -226,7 +226,7 @@ task(
 task(
   'An address whose run is gone leads on',
   async page => {
-    await sees(page, 'No run has this id');
+    await sees(page, 'No run has this ID');
     await page.getByRole('link', { name: 'order-41' }).click();
     await page.getByRole('heading', { name: 'order-41' }).waitFor();
   },
@@ -250,12 +250,12 @@ task(
 task(
   'All runs that match are cancelled, with their number before, progress, and what became of each',
   async page => {
-    await page.getByLabel('Choose all on this page').check();
-    await page.getByRole('button', { name: /Choose all 201 that match/ }).click();
+    await page.getByLabel('Select all on this page').check();
+    await page.getByRole('button', { name: /Select all 201 matching runs/ }).click();
     await page.getByRole('button', { name: 'Cancel…' }).click();
     await page.getByRole('button', { name: 'Cancel 201 runs' }).click();
     await sees(page, /Finished/);
-    await sees(page, /0 done, 201 refused/);
+    await sees(page, /0 done, 201 rejected/);
     await sees(page, /has ended/);
     assert.match(double.changes.at(-1)!, /^POST \/batches .*"filter":{"status":\["COMPLETED"\]}.*"asOf":"/);
   },
@@ -265,12 +265,12 @@ task(
 task(
   'A batch that was stopped goes on with what is left',
   async page => {
-    await page.getByLabel('Choose all on this page').check();
+    await page.getByLabel('Select all on this page').check();
     await page.getByRole('button', { name: 'Terminate…' }).click();
-    await page.getByLabel('Reason, kept with each run').fill(WAITS);
+    await page.getByLabel('Reason (recorded with each run)').fill(WAITS);
     await page.getByRole('button', { name: /^Terminate \d+ runs/ }).click();
     await page.getByRole('button', { name: 'Stop' }).click();
-    await page.getByRole('button', { name: /^Go on with \d+ runs/ }).click();
+    await page.getByRole('button', { name: /^Resume \d+ runs/ }).click();
     await sees(page, /Finished/);
   },
   '#/runs?type=newsletter&status=RUNNING',
@@ -281,7 +281,7 @@ task(
   async page => {
     const worst = page.getByRole('region', { name: 'Steps, failed and slow ones first' });
     await worst.getByRole('button').first().click();
-    const detail = page.getByRole('region', { name: 'The chosen step' });
+    const detail = page.getByRole('region', { name: 'Selected step' });
     await detail.getByText('SocketTimeoutException').waitFor();
     const line = page.locator('.row.chosen');
     assert.match((await line.textContent()) ?? '', /^send letter 71 failed/);
@@ -324,7 +324,7 @@ task(
     await sees(page, 'update change-amount was refused: negative');
     await page.getByLabel('Value', { exact: true }).fill('99900');
     await page.getByRole('button', { name: 'Send' }).click();
-    await page.getByRole('heading', { name: 'Answer' }).waitFor();
+    await page.getByRole('heading', { name: 'Result', exact: true }).waitFor();
   },
   '#/run/order-42',
 );
@@ -334,7 +334,7 @@ task(
   async page => {
     const forms: [hash: string, button: string, field: string][] = [
       ['#/run/order-42', 'Signal…', 'approved: choose yes or no'],
-      ['#/runs', 'Start a run…', 'Give it an id'],
+      ['#/runs', 'Start a run…', 'Enter an ID'],
     ];
     for (const [hash, button, field] of forms) {
       await page.goto('about:blank');
@@ -364,10 +364,10 @@ task(
     await page.getByRole('button', { name: 'Terminate…' }).click();
     await fetch(double.url + 'api/v1/runs/money-3985/terminate', { method: 'POST', body: '{}' });
     await page.getByRole('button', { name: 'Terminate the run' }).click();
-    const meanwhile = page.getByRole('region', { name: 'Meanwhile' });
+    const meanwhile = page.getByRole('region', { name: 'Concurrent change' });
     await meanwhile.getByText('mia').waitFor();
     await meanwhile.getByText('Terminated').waitFor();
-    await meanwhile.getByRole('button', { name: 'See it as it stands' }).click();
+    await meanwhile.getByRole('button', { name: 'Show current state' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   },
   '#/run/money-3985',
@@ -383,24 +383,59 @@ task(
     await dialog.getByRole('radio').first().check();
     await dialog.getByText('effect reserve').waitFor();
     await dialog.getByText('--position 0').waitFor();
-    await dialog.getByRole('button', { name: 'Begin anew' }).click();
-    await sees(page, 'The run goes on from position 0');
+    await dialog.getByRole('button', { name: 'Restart from the beginning' }).click();
+    await sees(page, 'The run was restarted from position 0');
   },
   '#/run/order-41',
 );
 
 task(
-  'Replicas stand side by side, and one that cannot go on is helped',
+  'Replicas stand side by side, and a blocked one is retried',
   async page => {
     await sees(page, 'The code asked for another operation');
     await page.locator('.replicas article').nth(2).waitFor();
     assert.equal(await page.locator('.replicas article').count(), 3);
     await page.getByRole('button', { name: 'Retry…' }).click();
-    await page.getByRole('button', { name: 'Read the journal again' }).click();
-    await sees(page, 'The replica reads the journal again');
+    await page.getByRole('button', { name: 'Replay the journal' }).click();
+    await sees(page, 'The replica is replaying the journal');
     assert.match(double.changes.at(-1)!, /^POST \/runs\/order-42\/replicas\/retry {"node":"n3"}/);
   },
   '#/run/order-42?tab=replicas',
+);
+
+task('A blocked run says Blocked, and shows its error once with the next action', async page => {
+  const message = 'Position 12 has effect charge, but the code requested effect pack.';
+  const nodes = ['n1', 'n2', 'n3'];
+  const problem = { kind: 'DIVERGED', message, position: 12, expected: 'effect charge', actual: 'effect pack' };
+  const replicas = nodes.map(node => ({ node, state: 'BLOCKED', position: 11, problem }));
+  await page.route(/runs\/order-42\/replicas$/, route => route.fulfill({ json: { replicas } }));
+  await page.route(/runs\/order-42\?/, async route => {
+    const run = (await (await route.fetch()).json()) as { startedAt: string };
+    const doing = [{ branch: '', kind: 'blocked', name: '', node: 'n2', lastError: message }];
+    const divergences = nodes.map(node => ({ node, at: run.startedAt, message }));
+    await route.fulfill({ json: { ...run, problem: message, doing, divergences } });
+  });
+  for (const tab of ['timeline', 'replicas']) {
+    await page.goto(double.url + '#/run/order-42?tab=' + tab);
+    const notice = page.getByRole('region', { name: 'Blocked' });
+    await notice.getByText('Blocked on n2, n1, n3').waitFor();
+    await notice.getByText(/Next action: Deploy workflow code that matches the journal/).waitFor();
+    await page.locator(tab === 'replicas' ? '.replicas article' : '.rows .row').first().waitFor();
+    assert.equal(await page.locator('.facts .status').innerText(), 'Blocked');
+    assert.equal(await page.getByText(message).count(), 1);
+  }
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+task(
+  'A run whose shadow is blocked is still running',
+  async page => {
+    await page.getByRole('region', { name: 'Blocked' }).getByText('Replica blocked on n3').waitFor();
+    await page.getByRole('button', { name: 'Retry n3…' }).waitFor();
+    assert.equal(await page.locator('.facts .status').innerText(), 'Running');
+    await sees(page, 'Owner: n2');
+  },
+  '#/run/order-42',
 );
 
 task(
@@ -420,8 +455,8 @@ task(
   'What is odd about a run is told at its top, and its headers beside its input',
   async page => {
     await sees(page, /n2.*The code asked for another operation/);
-    await sees(page, /Sent, and not received yet: .*approved/);
-    await page.getByRole('region', { name: 'Who did what' }).getByText('sent a signal: hurry').waitFor();
+    await sees(page, /Pending signals: .*approved/);
+    await page.getByRole('region', { name: 'Audit trail' }).getByText('sent a signal: hurry').waitFor();
     await page.getByRole('link', { name: 'Input and result' }).click();
     await page.getByRole('definition').getByText('north').waitFor();
   },
@@ -432,18 +467,18 @@ task(
   'What an agent and its models have said is read as a conversation',
   async page => {
     await page.getByRole('link', { name: 'Conversation' }).click();
-    await sees(page, '120 calls of models');
-    await page.getByRole('article', { name: 'Call 120' }).getByText('asks a model…').waitFor();
+    await sees(page, '120 model calls');
+    await page.getByRole('article', { name: 'Call 120' }).getByText('waiting for the model…').waitFor();
     assert.equal(await page.getByRole('article').count(), 50);
-    await page.getByRole('button', { name: 'Show what was said before' }).click();
+    await page.getByRole('button', { name: 'Show earlier messages' }).click();
     await page.getByRole('article', { name: 'Call 21', exact: true }).waitFor();
-    await page.getByRole('button', { name: 'Show what was said before' }).click();
+    await page.getByRole('button', { name: 'Show earlier messages' }).click();
     const first = page.getByRole('article', { name: 'Call 1', exact: true });
     await first.getByText('My parcel never came').waitFor();
     await first.getByText('refund', { exact: true }).click();
     await first.getByText('"order": "ada-1"').last().waitFor();
     assert.equal(await page.getByRole('article').count(), 120);
-    assert.equal(await page.getByRole('button', { name: 'Show what was said before' }).count(), 0);
+    assert.equal(await page.getByRole('button', { name: 'Show earlier messages' }).count(), 0);
   },
   '#/run/refund-agent-7',
 );
@@ -451,12 +486,12 @@ task(
 task(
   'A queue gets other limits, and nobody undoes what somebody else has changed',
   async page => {
-    await page.getByRole('row', { name: /payments/ }).getByText('at most 50 at a time, 1 for each key, 200 a second').waitFor();
+    await page.getByRole('row', { name: /payments/ }).getByText('at most 50 concurrent, 1 per key, 200 per second').waitFor();
     await page.getByRole('link', { name: 'payments' }).click();
-    await page.getByRole('button', { name: 'Change the limits…' }).click();
-    await page.getByLabel('At a time, in the whole cluster').fill('5');
-    await page.getByRole('button', { name: 'Change', exact: true }).click();
-    await sees(page, 'at most 5 at a time');
+    await page.getByRole('button', { name: 'Edit limits…' }).click();
+    await page.getByLabel('Concurrency limit, cluster-wide').fill('5');
+    await page.getByRole('button', { name: 'Save', exact: true }).click();
+    await sees(page, 'at most 5 concurrent');
     assert.match(double.changes.at(-1)!, /^PUT \/queues\/payments {"running":5,"runningPerKey":1,"rate":200,"periodMs":1000,"waiting":1000000,"keptForMs":40000,"longSleepMs":0,"burst":11}/);
     await page.getByRole('button', { name: 'Pause…' }).click();
     await page.getByRole('dialog').locator('.command').waitFor();
@@ -465,12 +500,12 @@ task(
     await fetch(address + '/drain?revision=' + encodeURIComponent(revision), { method: 'POST' });
     await page.getByRole('dialog').getByRole('button', { name: 'Pause', exact: true }).click();
     await sees(page, /somebody else has changed it since you looked at it/);
-    await page.getByRole('button', { name: 'Leave it' }).click();
-    await sees(page, 'takes no more');
-    await page.getByRole('button', { name: 'Change the limits…' }).waitFor();
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+    await sees(page, 'draining');
+    await page.getByRole('button', { name: 'Edit limits…' }).waitFor();
     await fetch(double.url + 'api/v1/queues/mail%20out/pause?revision=r1', { method: 'POST' });
     await page.getByRole('link', { name: 'Overview' }).click();
-    await sees(page, /is paused, and 480 wait there/);
+    await sees(page, /is paused with 480 waiting/);
   },
   '#/queues',
 );
@@ -495,10 +530,10 @@ task(
     await page.getByRole('button', { name: 'Start the runs for 2 times' }).click();
     await sees(page, 'The runs were started');
     assert.match(double.changes.at(-1)!, /"from":"2026-12-01T05:00:00.000Z"/, 'the form has the time zone of the reader');
-    await page.getByRole('button', { name: 'Change…' }).click();
-    await page.getByLabel('Minute, hour').fill('30 7 * * *');
-    await page.getByRole('button', { name: 'Change', exact: true }).click();
-    await sees(page, 'The schedule is changed');
+    await page.getByRole('button', { name: 'Edit…' }).click();
+    await page.getByLabel('Cron expression (minute').fill('30 7 * * *');
+    await page.getByRole('button', { name: 'Save', exact: true }).click();
+    await sees(page, 'The schedule was updated');
     assert.match(double.changes.at(-1)!, /^PUT .*"input":{"region":"north"}.*"queue":{"name":"reports","priority":5}.*"cron":"30 7 \* \* \*"/);
   },
   '#/schedule/nightly-report',
@@ -515,7 +550,7 @@ task(
     });
     await page.getByRole('button', { name: 'Start a run now…' }).click();
     await page.getByRole('button', { name: 'Start a run', exact: true }).click();
-    await sees(page, 'Sending it again is safe');
+    await sees(page, 'Retrying is safe');
     await page.locator('dialog button.primary').click();
     await sees(page, 'A run was started');
     await page.unroute(started);
@@ -547,28 +582,28 @@ task(
 );
 
 task('Who has a token gives it once, and all that the page asks for has it', async page => {
-  await sees(page, 'Something needs you');
+  await sees(page, 'Needs attention');
   double.token = 'a-token-of-twenty-characters';
   await page.reload();
-  const field = page.getByLabel('Token of this console');
+  const field = page.getByLabel('Access token');
   await field.fill('another one');
   await page.keyboard.press('Enter');
   await sees(page, 'the token is not known here');
   await field.fill(double.token);
   await page.keyboard.press('Enter');
   await page.locator('.liveness.live').waitFor();
-  await sees(page, 'Something needs you');
+  await sees(page, 'Needs attention');
   double.token = '';
 });
 
 task('One page too many says so, and does not take the console for dead', async page => {
   double.full = true;
   await page.reload();
-  await sees(page, 'As many pages are open at this console');
-  await sees(page, 'Something needs you');
+  await sees(page, 'reached its limit of pages');
+  await sees(page, 'Needs attention');
   double.full = false;
   await page.locator('.liveness.live').waitFor();
-  await page.getByText('As many pages are open').waitFor({ state: 'detached' });
+  await page.getByText('reached its limit of pages').waitFor({ state: 'detached' });
 });
 
 task(
@@ -576,10 +611,10 @@ task(
   async page => {
     await sees(page, 'Live');
     await double.kill();
-    await sees(page, 'Node n1 does not answer');
+    await sees(page, 'Node n1 has been unreachable');
     assert.equal(await page.getByRole('alert').getByRole('link', { name: 'n2' }).getAttribute('href'), 'http://127.0.0.1:7182/#/run/order-42');
     await double.restart();
-    await page.getByText('Node n1 does not answer').waitFor({ state: 'detached' });
+    await page.getByText('Node n1 has been unreachable').waitFor({ state: 'detached' });
     await page.locator('.liveness.live').waitFor();
   },
   '#/run/order-42',
@@ -590,7 +625,7 @@ task('Everybody can read and use the views, by the rules of WCAG 2.2', async pag
     ['light', '#/', ''],
     ['light', '#/run/order-41', '.rows .row'],
     ['light', '#/run/order-42', 'text=Signal…'],
-    ['light', '#/queue/payments', 'text=Change the limits…'],
+    ['light', '#/queue/payments', 'text=Edit limits…'],
     ['dark', '#/runs', ''],
     ['dark', '#/run/order-42?tab=replicas', ''],
   ];

@@ -28,7 +28,7 @@ before(async () => {
         const { page } = await openTab(browser);
         page.setDefaultTimeout(PATIENCE_MS / 2);
         await page.goto(cluster.nodes[i % cluster.nodes.length]!.url);
-        await page.getByLabel('Token of this console').fill(tokenOf(name));
+        await page.getByLabel('Access token').fill(tokenOf(name));
         await page.keyboard.press('Enter');
         await page.getByRole('navigation', { name: 'Main' }).waitFor();
         return page;
@@ -80,7 +80,7 @@ async function together(id: string, prepare: (page: Page, person: string) => Pro
 async function isRefused(page: Page, button: Locator): Promise<boolean> {
   const done = page.locator('.announcement.shown');
   await button.click();
-  const leave = page.getByRole('region', { name: 'Meanwhile' }).getByRole('button', { name: 'See it as it stands' });
+  const leave = page.getByRole('region', { name: 'Concurrent change' }).getByRole('button', { name: 'Show current state' });
   await leave.or(done).first().waitFor();
   return (await leave.evaluateAll(found => found.map(each => (each as HTMLElement).click()).length)) > 0;
 }
@@ -95,12 +95,12 @@ async function read(page: Page, button: string, confirm: string | RegExp): Promi
 test('Of five who restart a run at once one does, and the others see who it was', { skip, timeout: PATIENCE_MS }, async () => {
   await ask('runs', { type: 'sleeper', id: 'broken', input: { millis: -1 } });
   await ask('runs/broken/result');
-  const late = await together('broken', page => read(page, 'Restart…', /^(Begin anew|Keep )/));
+  const late = await together('broken', page => read(page, 'Restart…', /^Restart (from the beginning|after position)/));
   assert.equal(late.length, PEOPLE.length - 1);
   const one = PEOPLE.find(name => !late.includes(name))!;
   assert.equal((await ask<RunPage>('runs/broken/earlier')).runs.length, 2);
   for (const page of pages) {
-    await page.getByRole('region', { name: 'Who did what' }).getByText(one, { exact: true }).waitFor();
+    await page.getByRole('region', { name: 'Audit trail' }).getByText(one, { exact: true }).waitFor();
   }
 });
 
@@ -110,7 +110,7 @@ test('Two approve an order and three terminate it: it ends in one way, and all s
     if (PEOPLE.indexOf(person) > 1) {
       return read(page, 'Terminate…', 'Terminate the run');
     }
-    const answer = page.getByRole('group', { name: 'Answer with signal decision' });
+    const answer = page.getByRole('group', { name: 'Send signal decision' });
     await answer.getByLabel('by').fill(person);
     return answer.getByRole('button', { name: 'approved: yes' });
   });
@@ -120,7 +120,7 @@ test('Two approve an order and three terminate it: it ends in one way, and all s
   for (const page of pages) {
     await page.locator('header .status.' + run.status.toLowerCase()).waitFor();
     for (const action of run.actions!) {
-      await page.getByRole('region', { name: 'Who did what' }).getByText(action.by, { exact: true }).first().waitFor();
+      await page.getByRole('region', { name: 'Audit trail' }).getByText(action.by, { exact: true }).first().waitFor();
     }
   }
 });

@@ -68,7 +68,7 @@ export function urlOf(path: string[], query: Query = {}): URL {
 /** A browser takes "." and ".." out of addresses, even where they are encoded: the request would be about something else. */
 function segment(part: string): string {
   if (part === '.' || part === '..') {
-    throw new Problem('BAD_REQUEST', 'A browser cannot ask for "' + part + '". The command raftoral can.', 0, false);
+    throw new Problem('BAD_REQUEST', 'A browser cannot use "' + part + '" in a URL path. Use the raftoral CLI instead.', 0, false);
   }
   return encodeURIComponent(part);
 }
@@ -84,7 +84,7 @@ export async function refused(response: Response): Promise<never> {
   if (response.status === 401) {
     refusals.forEach(listener => listener());
   }
-  const detail = body.detail ?? 'The console answered ' + response.status + ' ' + response.statusText;
+  const detail = body.detail ?? 'The console returned ' + response.status + ' ' + response.statusText;
   throw new Problem(body.code ?? 'HTTP_' + response.status, detail, response.status, body.retryable ?? response.status === 503);
 }
 
@@ -96,7 +96,7 @@ async function request<T>(url: URL, init: RequestInit): Promise<T> {
     if (init.signal?.aborted === true) {
       throw failed;
     }
-    throw new Problem('UNREACHABLE', 'The console at ' + BASE.host + ' does not answer.', 0, true);
+    throw new Problem('UNREACHABLE', 'The console at ' + BASE.host + ' is unreachable.', 0, true);
   }
   return response.ok ? (parseExactly(await response.text()) as T) : refused(response);
 }

@@ -11,7 +11,7 @@ export function talks(bars: Bar[]): boolean {
 
 /** "1,204 tokens in (900 from the cache), 18 out" */
 export function tokensInWords({ input, output, cacheRead }: Conversation['tokens']): string {
-  return count(input) + ' tokens in' + (cacheRead > 0 ? ' (' + count(cacheRead) + ' from the cache)' : '') + ', ' + count(output) + ' out';
+  return count(input) + ' input tokens' + (cacheRead > 0 ? ' (' + count(cacheRead) + ' cached)' : '') + ', ' + count(output) + ' output';
 }
 
 /** Money with the digits that matter: one call may cost a thousandth of a cent. */

@@ -4,19 +4,19 @@ import { duration } from './time';
 
 type Limits = Queue['limits'];
 
-/** "at most 50 at a time, 200 a second": what a queue allows. */
+/** Summarizes a queue's limits, such as "at most 50 concurrent, 200 per second". */
 export function limitsInWords({ running, runningPerKey, rate, periodMs }: Limits): string {
   const parts = [
-    (running ?? 0) > 0 ? count(running!) + ' at a time' : '',
-    (runningPerKey ?? 0) > 0 ? count(runningPerKey!) + ' for each key' : '',
-    (rate ?? 0) > 0 ? count(rate!) + ' ' + (PERIODS[periodMs ?? SECOND_MS] ?? 'in ' + duration(periodMs!)) : '',
+    (running ?? 0) > 0 ? count(running!) + ' concurrent' : '',
+    (runningPerKey ?? 0) > 0 ? count(runningPerKey!) + ' per key' : '',
+    (rate ?? 0) > 0 ? count(rate!) + ' ' + (PERIODS[periodMs ?? SECOND_MS] ?? 'per ' + duration(periodMs!)) : '',
   ].filter(part => part !== '');
-  return parts.length === 0 ? 'any number' : 'at most ' + parts.join(', ');
+  return parts.length === 0 ? 'unlimited' : 'at most ' + parts.join(', ');
 }
 
 const SECOND_MS = 1_000;
 
-export const PERIODS: Record<number, string> = { [SECOND_MS]: 'a second', 60_000: 'a minute', 3_600_000: 'an hour' };
+export const PERIODS: Record<number, string> = { [SECOND_MS]: 'per second', 60_000: 'per minute', 3_600_000: 'per hour' };
 
 /** What a queue was like at a moment. */
 export type Sample = Pick<Queue, 'waiting' | 'running' | 'begunPerSecond'>;

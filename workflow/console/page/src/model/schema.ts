@@ -169,7 +169,7 @@ export function draftJson(schema: Schema, root: Schema, draft: Draft, path = '')
       return objectJson(known, root, draft as Record<string, Draft>, path);
     case 'variant': {
       const { variant, value } = draft as { variant: string; value: Draft };
-      chosen(variant, path, 'which kind');
+      chosen(variant, path, 'a variant');
       return draftJson(variants[Number(variant)]!, root, value, path);
     }
     case 'nothing':
@@ -194,7 +194,7 @@ function numberJson(kind: 'integer' | 'number', text: string, path: string): str
   if (!(kind === 'integer' ? INTEGER : NUMBER).test(text)) {
     throw new FieldProblem(
       path,
-      text === '' ? 'a number is missing' : '"' + text + '" is no ' + (kind === 'integer' ? 'whole ' : '') + 'number',
+      text === '' ? 'enter a number' : '"' + text + '" is not a ' + (kind === 'integer' ? 'whole ' : '') + 'number',
     );
   }
   return text;
@@ -202,12 +202,12 @@ function numberJson(kind: 'integer' | 'number', text: string, path: string): str
 
 function anyJson(text: string, path: string): string {
   if (text.trim() === '') {
-    throw new FieldProblem(path, 'a value is missing; text needs quotes: "like this"');
+    throw new FieldProblem(path, 'enter a JSON value; strings need quotes: "like this"');
   }
   try {
     JSON.parse(text);
   } catch (problem) {
-    throw new FieldProblem(path, 'this is no JSON: ' + (problem instanceof Error ? problem.message : String(problem)));
+    throw new FieldProblem(path, 'invalid JSON: ' + (problem instanceof Error ? problem.message : String(problem)));
   }
   return text.trim();
 }

@@ -105,13 +105,13 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
         <div class="dialog-body">{props.children}</div>
         <ProblemNotice problem={problem} />
         {problem?.code === 'RUN_ENDED' && props.meanwhile}
-        {problem?.unsure === true && <p class="muted">It may have been carried out. Sending it again is safe: it counts once.</p>}
-        {!mayAct && <p class="notice">You may read here, and not change anything. The command needs a certificate of its own.</p>}
+        {problem?.unsure === true && <p class="muted">The outcome is unknown. Retrying is safe: the request is idempotent.</p>}
+        {!mayAct && <p class="notice">You have read-only access. The CLI command needs its own client certificate.</p>}
         <Command text={plan?.command} />
         <footer>
           {missing !== '' && <span class="muted">{missing}</span>}
           <button type="button" onClick={props.onClose}>
-            {done ? 'Close' : 'Leave it'}
+            {done ? 'Close' : 'Dismiss'}
           </button>
           <button type="submit" class={props.danger === true ? 'danger' : 'primary'} disabled={busy || !mayAct || missing !== ''}>
             {busy ? 'Waiting…' : props.confirm}

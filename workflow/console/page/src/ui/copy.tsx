@@ -9,7 +9,7 @@ export function Copy({ text, label = 'Copy' }: { text: string | (() => Promise<s
       await navigator.clipboard.writeText(typeof text === 'string' ? text : await text());
       say('Copied');
     } catch {
-      say('Not allowed here: select it');
+      say('Clipboard unavailable: select the text');
     }
     setTimeout(() => say(''), 1_500);
   };
@@ -20,8 +20,8 @@ export function Copy({ text, label = 'Copy' }: { text: string | (() => Promise<s
   );
 }
 
-/** The same as a command, to be run or kept in a runbook. */
-export function Command({ text, label = 'The same as a command' }: { text: string | undefined; label?: string }): JSX.Element | null {
+/** Equivalent CLI command, to be run or kept in a runbook. */
+export function Command({ text, label = 'Equivalent CLI command' }: { text: string | undefined; label?: string }): JSX.Element | null {
   if (text === undefined || text === '') {
     return null;
   }

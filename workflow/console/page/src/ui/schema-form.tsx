@@ -35,7 +35,7 @@ export function SchemaField({
         </label>
       )}
       {onRemove !== undefined && (
-        <button type="button" class="quiet" aria-label={'Leave out ' + name} onClick={onRemove}>
+        <button type="button" class="quiet" aria-label={'Omit ' + name} onClick={onRemove}>
           ✕
         </button>
       )}
@@ -66,7 +66,7 @@ export function SchemaField({
         <span class="control">
           <Choice name={id} label="yes" checked={props.draft === true} onChoose={() => props.onChange(true)} />
           <Choice name={id} label="no" checked={props.draft === false} onChoose={() => props.onChange(false)} />
-          {optional && <Choice name={id} label="left out" checked={props.draft === ''} onChoose={() => props.onChange('')} />}
+          {optional && <Choice name={id} label="not set" checked={props.draft === ''} onChoose={() => props.onChange('')} />}
           {tools}
         </span>
         {described}
@@ -116,7 +116,7 @@ function Control({ known, id, draft, onChange, optional }: Props & { known: Shap
     case 'choice':
       return (
         <select id={id} value={String(draft)} onChange={event => onChange(event.currentTarget.value)}>
-          <option value="">{optional ? 'left out' : 'choose one'}</option>
+          <option value="">{optional ? 'not set' : 'choose one'}</option>
           {known.schema.enum!.map(value => (
             <option key={String(value)} value={JSON.stringify(value)}>
               {String(value)}
@@ -131,13 +131,13 @@ function Control({ known, id, draft, onChange, optional }: Props & { known: Shap
           id={id}
           type="text"
           inputMode={known.kind === 'integer' ? 'numeric' : 'decimal'}
-          placeholder={optional ? 'left out' : ''}
+          placeholder={optional ? 'optional' : ''}
           value={String(draft)}
           onInput={event => onChange(event.currentTarget.value)}
         />
       );
     case 'nothing':
-      return <span class="muted">nothing to give</span>;
+      return <span class="muted">no value required</span>;
     case 'json':
       return (
         <textarea
@@ -155,7 +155,7 @@ function Control({ known, id, draft, onChange, optional }: Props & { known: Shap
           id={id}
           type="text"
           value={String(draft)}
-          placeholder={EXAMPLES[known.schema.format ?? ''] ?? (optional ? 'left out' : '')}
+          placeholder={EXAMPLES[known.schema.format ?? ''] ?? (optional ? 'optional' : '')}
           onInput={event => onChange(event.currentTarget.value)}
         />
       );
@@ -183,7 +183,7 @@ function Nested({ known, root, draft, onChange }: Props & { known: Shape }): JSX
           </div>
         ))}
         <button type="button" class="small" onClick={() => onChange([...items, emptyDraft(known.schema.items!, root)])}>
-          Add one
+          Add item
         </button>
       </>
     );
@@ -194,14 +194,14 @@ function Nested({ known, root, draft, onChange }: Props & { known: Shape }): JSX
     return (
       <>
         <select
-          aria-label="Which kind"
+          aria-label="Variant"
           value={variant}
           onChange={event => {
             const other = event.currentTarget.value;
             onChange({ variant: other, value: other === '' ? null : emptyDraft(known.variants[Number(other)]!, root) });
           }}
         >
-          <option value="">choose which kind</option>
+          <option value="">choose a variant</option>
           {known.variants.map((one, i) => (
             <option key={i} value={String(i)}>
               {variantName(one, root, i)}
@@ -246,7 +246,7 @@ function Fields({ schema, root, draft, onChange }: Props): JSX.Element {
       ))}
       {absent.length > 0 && (
         <p class="tools">
-          <span class="muted">{shown.length === 0 ? 'All can be left out:' : 'Can be left out:'}</span>
+          <span class="muted">{shown.length === 0 ? 'All fields are optional:' : 'Optional:'}</span>
           {absent.map(([name, field]) => (
             <button type="button" class="small" key={name} onClick={() => onChange({ ...fields, [name]: made({ schema: field, root }) })}>
               + {name}

@@ -21,7 +21,7 @@ export function Spark(props: {
   at: number | null;
   onPoint: (at: number | null) => void;
 }): JSX.Element {
-  const { at, unit = 'a second' } = props;
+  const { at, unit = 'per second' } = props;
   const inDigits = unit === '' ? count : rate;
   // One moment is a line, too.
   const points = props.points.length === 1 ? [props.points[0]!, props.points[0]!] : props.points;

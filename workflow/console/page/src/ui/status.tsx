@@ -39,3 +39,16 @@ export function StatusBadge({ status }: { status: Status }): JSX.Element {
     </span>
   );
 }
+
+/** Replaces "Running" for a run whose owner cannot continue it. The API still reports the status RUNNING. */
+export function BlockedBadge(): JSX.Element {
+  return (
+    <span class="status failed">
+      <svg viewBox="0 0 12 12" width="14" height="14" aria-hidden="true">
+        <circle cx="6" cy="6" r="6" />
+        <path d="M4.5 3.5v5m3-5v5" />
+      </svg>
+      Blocked
+    </span>
+  );
+}

@@ -65,7 +65,7 @@ export function ZoneSwitch(): JSX.Element {
     <button
       type="button"
       class="quiet"
-      title="Times in your zone, or exact instants in UTC (z)"
+      title="Switch between local time and exact UTC timestamps (z)"
       aria-pressed={zone === 'utc'}
       onClick={() => change({ zone: zone === 'utc' ? 'local' : 'utc' })}
     >

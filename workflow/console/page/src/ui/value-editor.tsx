@@ -11,7 +11,7 @@ export interface Edited {
 }
 
 /** Nothing is sent that nobody has written: a run might take it for an answer. */
-const NOTHING: Edited = { json: null, problem: 'Write the value, or null if it takes none' };
+const NOTHING: Edited = { json: null, problem: 'Enter a JSON value, or null for none' };
 
 /**
  * What an editor begins with.
@@ -61,7 +61,7 @@ export function ValueEditor({
           }}
         />
         <button type="button" class="small" onClick={() => setText(value.json === null ? '' : pretty(value.json))}>
-          Write JSON instead
+          Edit as JSON
         </button>
       </div>
     );
@@ -83,7 +83,7 @@ export function ValueEditor({
               return;
             }
             const problem = jsonProblem(typed);
-            onChange(problem === null ? { json: typed.trim(), problem: '' } : { json: null, problem: 'This is no JSON: ' + problem });
+            onChange(problem === null ? { json: typed.trim(), problem: '' } : { json: null, problem: 'Invalid JSON: ' + problem });
           }}
         />
       </label>

@@ -22,7 +22,7 @@ export function About({ run }: { run: RunDetail }): JSX.Element | null {
           <span class="muted">
             <Text value={name} max={30} />
           </span>{' '}
-          <a href={address(['runs'], { type: run.type, where: conditionOf(name, value) })} title={'All with this ' + name}>
+          <a href={address(['runs'], { type: run.type, where: conditionOf(name, value) })} title={'Show runs with this ' + name}>
             <Text value={typeof value === 'string' ? value : JSON.stringify(value)} max={80} />
           </a>
         </span>

@@ -78,7 +78,7 @@ function Choices({
       setProblem(found);
       if (found.code === 'RUN_ENDED') {
         // These buttons go with the run, and what they say with them.
-        announce('Not sent, as the run has ended: ' + name);
+        announce('Not sent because the run has finished: ' + name);
       }
       if (!found.unsure) {
         key.current = newKey();
@@ -87,7 +87,7 @@ function Choices({
     setBusy(false);
   };
   return (
-    <div class="answer" role="group" aria-label={'Answer with signal ' + name}>
+    <div class="answer" role="group" aria-label={'Send signal ' + name}>
       <span class="muted">
         <Text value={name} max={60} />
       </span>
@@ -96,7 +96,7 @@ function Choices({
           key={field.name}
           type="text"
           aria-label={field.name}
-          placeholder={field.name + (field.required ? '' : ', if you like')}
+          placeholder={field.name + (field.required ? '' : ' (optional)')}
           value={fields[field.name] ?? ''}
           onInput={event => setFields({ ...fields, [field.name]: event.currentTarget.value })}
         />
@@ -106,14 +106,14 @@ function Choices({
           type="button"
           key={choice.label}
           disabled={busy || !settled || missing !== undefined}
-          title={missing === undefined ? 'Sends it at once' : missing.name + ' is missing'}
+          title={missing === undefined ? 'Sends the signal immediately' : missing.name + ' is required'}
           onClick={() => void give(choice.label, choice.draft)}
         >
           <Text value={choice.label} max={60} />
         </button>
       ))}
       <button type="button" class="quiet" onClick={onOther}>
-        Something else…
+        Other value…
       </button>
       <ProblemNotice problem={problem} />
       {problem?.code === 'RUN_ENDED' && <Meanwhile run={run} onClose={onDone} />}

@@ -32,20 +32,20 @@ export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element 
   const child = bar.child ?? null;
   const restartable = mayAct && bar.branch === '' && position !== null;
   return (
-    <section class="bar-detail" aria-label="The chosen step">
+    <section class="bar-detail" aria-label="Selected step">
       <header>
         <h2>
           <span class={'dot ' + bar.kind + ' ' + bar.state} aria-hidden="true" /> <Text value={labelOf(row)} />
         </h2>
-        <span class={bar.state === 'failed' ? 'bad-text' : 'muted'}>{bar.state === 'open' ? 'goes on' : bar.state}</span>
+        <span class={bar.state === 'failed' ? 'bad-text' : 'muted'}>{bar.state === 'open' ? 'in progress' : bar.state}</span>
         <span class="space" />
         {restartable && (
           <>
             <button type="button" class="small" onClick={() => onRestart(before(row))}>
-              Do it again…
+              Restart from this step…
             </button>
             <button type="button" class="small" onClick={() => onRestart(position)}>
-              Restart after it…
+              Restart after this step…
             </button>
           </>
         )}
@@ -72,15 +72,15 @@ export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element 
         )}
         {bar.input !== null && bar.input !== undefined && (
           <>
-            <dt>Sent</dt>
+            <dt>Input</dt>
             <dd class="detail">
-              <Text value={bar.input} max={2_000} /> <Copy text={bar.input} label="Copy what was sent" />
+              <Text value={bar.input} max={2_000} /> <Copy text={bar.input} label="Copy input" />
             </dd>
           </>
         )}
         {bar.key !== null && bar.key !== undefined && (
           <>
-            <dt>Known outside as</dt>
+            <dt>Operation key</dt>
             <dd class="detail">
               <Text value={bar.key} max={600} /> <Copy text={bar.key} label="Copy key" />
             </dd>
@@ -88,7 +88,7 @@ export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element 
         )}
         {child !== null && (
           <>
-            <dt>Child</dt>
+            <dt>Child workflow</dt>
             <dd>
               <a href={address(['run', child])}>
                 <Text value={child} />
@@ -117,7 +117,7 @@ function Attempt({ attempt, number }: { attempt: Row; number: number }): JSX.Ele
     <>
       <dt>Attempt {number}</dt>
       <dd class="detail">
-        <span class={attempt.bar.state === 'failed' ? 'bad-text' : ''}>{attempt.bar.state === 'open' ? 'goes on' : attempt.bar.state}</span>
+        <span class={attempt.bar.state === 'failed' ? 'bad-text' : ''}>{attempt.bar.state === 'open' ? 'in progress' : attempt.bar.state}</span>
         , {duration(attempt.to - attempt.from)} <Text value={attempt.bar.detail ?? ''} max={2_000} />
       </dd>
     </>

@@ -16,11 +16,11 @@ export type Chosen = Map<string, number> | 'matching';
 type Action = BatchStart['action'];
 
 const ACTIONS: { action: Action; label: string; explained: string; danger: boolean }[] = [
-  { action: 'SIGNAL', label: 'Signal', explained: 'Each run gets the same value.', danger: false },
-  { action: 'CANCEL', label: 'Cancel', explained: 'Their code hears of it where it waits, and may undo what it has done.', danger: true },
-  { action: 'RESTART', label: 'Restart', explained: 'Each goes on as a new run of its id.', danger: true },
-  { action: 'RETRY', label: 'Retry replicas', explained: 'Replicas that cannot go on read the journal again.', danger: false },
-  { action: 'TERMINATE', label: 'Terminate', explained: 'They end at once, without their code: nothing is undone.', danger: true },
+  { action: 'SIGNAL', label: 'Signal', explained: 'Each run receives the same signal value.', danger: false },
+  { action: 'CANCEL', label: 'Cancel', explained: 'Each workflow is notified of the cancellation at its next wait, and can run its compensations.', danger: true },
+  { action: 'RESTART', label: 'Restart', explained: 'Each workflow restarts as a new run with the same ID.', danger: true },
+  { action: 'RETRY', label: 'Retry replicas', explained: 'Blocked replicas replay the journal.', danger: false },
+  { action: 'TERMINATE', label: 'Terminate', explained: 'The runs stop immediately. No workflow code or compensation runs.', danger: true },
 ];
 
 interface Props {
@@ -38,15 +38,15 @@ export function BatchBar({ chosen, filter, total, onClear }: Props): JSX.Element
     return null;
   }
   return (
-    <div class="batch-bar" role="group" aria-label="With the chosen runs">
-      <strong>{number === null ? 'All that match' : count(number) + ' chosen'}</strong>
+    <div class="batch-bar" role="group" aria-label="Actions for the selected runs">
+      <strong>{number === null ? 'All matching runs' : count(number) + ' selected'}</strong>
       {ACTIONS.map(one => (
         <button type="button" key={one.action} onClick={() => setAction(one.action)}>
           {one.label}…
         </button>
       ))}
       <button type="button" class="quiet" onClick={onClear}>
-        Choose none
+        Clear selection
       </button>
       {action !== null && (
         <AfterTypes>
@@ -93,11 +93,11 @@ function BatchDialog({
   const total = plan?.total;
   return (
     <ActionDialog<Batch>
-      title={known.label + ' many runs'}
+      title={known.label + ' multiple runs'}
       confirm={total === undefined ? known.label : known.label + ' ' + counted(total, 'run')}
       danger={known.danger}
       form={JSON.stringify(fields)}
-      missing={action !== 'SIGNAL' ? '' : signal === '' ? 'Name the signal' : value.problem}
+      missing={action !== 'SIGNAL' ? '' : signal === '' ? 'Enter a signal name' : value.problem}
       send={({ dryRun, key }: Try) =>
         send('POST', ['batches'], jsonObject({ ...fields, asOf: asOf.current === undefined ? undefined : JSON.stringify(asOf.current) }), {
           query: { dryRun },
@@ -116,27 +116,27 @@ function BatchDialog({
     >
       <p class="count" aria-live="polite">
         {total === undefined ? 'Counting…' : <strong>{counted(total, 'run')}</strong>}
-        {chosen === 'matching' && !narrows(filter) && <span class="bad-text"> – every run of this cluster: there is no filter</span>}
+        {chosen === 'matching' && !narrows(filter) && <span class="bad-text"> – no filter is set, so this affects every run in the cluster</span>}
       </p>
       {(plan?.leftOut ?? 0) > 0 && (
-        <p>{counted(plan!.leftOut!, 'workflow')} more would match with an earlier run alone, and stay as they are now.</p>
+        <p>Excluded: {counted(plan!.leftOut!, 'workflow')} for which only an earlier run matches.</p>
       )}
-      <p class="muted">{known.explained} Runs that start after this was counted are left alone.</p>
+      <p class="muted">{known.explained} Runs that start after this count are not affected.</p>
       {(action === 'CANCEL' || action === 'TERMINATE') && (
         <label class="field">
-          Reason, kept with each run
+          Reason (recorded with each run)
           <input type="text" value={reason} onInput={event => setReason(event.currentTarget.value)} />
         </label>
       )}
       {action === 'RESTART' && (
         <fieldset class="nested">
-          <legend>From where</legend>
+          <legend>Restart point</legend>
           <div class="parts">
             <label class="check">
-              <input type="radio" name="from" checked={!anew} onChange={() => setAnew(false)} /> Each does again what failed last
+              <input type="radio" name="from" checked={!anew} onChange={() => setAnew(false)} /> Before the last failed step
             </label>
             <label class="check">
-              <input type="radio" name="from" checked={anew} onChange={() => setAnew(true)} /> All begin anew
+              <input type="radio" name="from" checked={anew} onChange={() => setAnew(true)} /> From the beginning
             </label>
           </div>
         </fieldset>

@@ -21,13 +21,13 @@ const ACTIONS: Record<Batch['action'], string> = {
   RETRY: 'Retry replicas of',
 };
 
-const STATES: Record<Batch['state'], string> = { PLANNED: 'Planned', RUNNING: 'Going on', FINISHED: 'Finished', STOPPED: 'Stopped' };
+const STATES: Record<Batch['state'], string> = { PLANNED: 'Planned', RUNNING: 'Running', FINISHED: 'Finished', STOPPED: 'Stopped' };
 
 const OUTCOMES: { outcome: Outcome['outcome']; label: string }[] = [
-  { outcome: 'REFUSED', label: 'Refused' },
-  { outcome: 'UNKNOWN', label: 'No answer' },
+  { outcome: 'REFUSED', label: 'Rejected' },
+  { outcome: 'UNKNOWN', label: 'Outcome unknown' },
   { outcome: 'DONE', label: 'Done' },
-  { outcome: 'WAITING', label: 'Waiting' },
+  { outcome: 'WAITING', label: 'Pending' },
 ];
 
 export function batchTitle(batch: Batch): string {
@@ -46,7 +46,7 @@ export function Batches(): JSX.Element {
       {list.data === null ? (
         list.problem === null && <Loading />
       ) : list.data.batches.length === 0 ? (
-        <Empty>There is none. Choose some runs in the list, or all that match a filter, to do one thing to all of them.</Empty>
+        <Empty>No batches. To apply an action to many runs, select them in the run list.</Empty>
       ) : (
         <div class="scroll" tabIndex={0} role="region" aria-label="Batches">
           <table class="list">
@@ -58,7 +58,7 @@ export function Batches(): JSX.Element {
                   </td>
                   <td>
                     {STATES[batch.state]}
-                    {batch.state !== 'RUNNING' && batch.left > 0 && <span class="warn-text">, {count(batch.left)} left</span>}
+                    {batch.state !== 'RUNNING' && batch.left > 0 && <span class="warn-text">, {count(batch.left)} remaining</span>}
                   </td>
                   <td>
                     <Time at={batch.startedAt} />
@@ -109,7 +109,7 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
         )}
         {batch.state !== 'RUNNING' && batch.left > 0 && mayAct && (
           <button type="button" class="primary" onClick={() => void ask('POST', ['continue'])}>
-            Go on with {counted(batch.left, 'run')}
+            Resume {counted(batch.left, 'run')}
           </button>
         )}
       </div>
@@ -123,13 +123,13 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
         )}
       </p>
       <ProblemNotice problem={problem} />
-      <progress value={over} max={Math.max(1, batch.total)} aria-label="How many are over" />
+      <progress value={over} max={Math.max(1, batch.total)} aria-label="Progress" />
       <p role="status">
         <strong>{STATES[batch.state]}</strong>: {count(over)} of {count(batch.total)}; {count(batch.done)} done, {count(batch.refused)}{' '}
-        refused, {count(batch.unknown)} without an answer
+        rejected, {count(batch.unknown)} with unknown outcome
       </p>
       {batch.state === 'STOPPED' && (
-        <p class="muted">It was stopped, or its console was. What is done stays done, and to go on does nothing twice.</p>
+        <p class="muted">The batch or its console was stopped. Resuming does not repeat completed actions.</p>
       )}
       <Command text={batch.command} />
       <Outcomes batch={batch} />
@@ -154,7 +154,7 @@ function Outcomes({ batch }: { batch: Batch }): JSX.Element {
     WAITING: batch.total - batch.done - batch.refused - batch.unknown,
   };
   return (
-    <section aria-label="What became of each run">
+    <section aria-label="Outcome per run">
       <div class="chips" role="group" aria-label="Show">
         {OUTCOMES.map(one => (
           <button
@@ -190,7 +190,7 @@ function Outcomes({ batch }: { batch: Batch }): JSX.Element {
         </div>
       )}
       {list.data?.nextPageToken !== null && list.data !== null && (
-        <p class="muted">The first {count(list.data.outcomes.length)}; the download has all.</p>
+        <p class="muted">Showing the first {count(list.data.outcomes.length)}. Download the list to see all.</p>
       )}
     </section>
   );

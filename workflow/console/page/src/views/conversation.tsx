@@ -17,7 +17,7 @@ const PAGE = 50;
 /** A longer text is folded until somebody wants to read it. */
 const LONG_CHARS = 600;
 
-const ROLES: Record<string, string> = { system: 'Told first', user: 'User', tool: 'Tool' };
+const ROLES: Record<string, string> = { system: 'System', user: 'User', tool: 'Tool' };
 
 /** What an agent and its models have said to each other. */
 export function ConversationView({ run, version }: { run: RunDetail; version: number }): JSX.Element {
@@ -32,7 +32,7 @@ export function ConversationView({ run, version }: { run: RunDetail; version: nu
   }
   const { turns: newest, total, tokens, cost } = loaded.data;
   if (total === 0) {
-    return <Empty>This run has asked no model.</Empty>;
+    return <Empty>This run has made no model calls.</Empty>;
   }
   // The newest page moves on while the run does, so both may have the same ones.
   const all = new Map([...earlier, ...newest].map(turn => [turn.number, turn]));
@@ -53,7 +53,7 @@ export function ConversationView({ run, version }: { run: RunDetail; version: nu
   return (
     <div class="conversation">
       <p class="facts" role="status">
-        <strong>{counted(total, 'call')} of models</strong>
+        <strong>{counted(total, 'model call')}</strong>
         <span>{tokensInWords(tokens)}</span>
         {cost !== null && <strong>{money(cost)}</strong>}
       </p>
@@ -63,7 +63,7 @@ export function ConversationView({ run, version }: { run: RunDetail; version: nu
           <li key={turn.number}>
             {turn === gap && (
               <button type="button" class="small" disabled={busy} onClick={() => void more(turn.number)}>
-                {busy ? 'Loading…' : 'Show what was said before'}
+                {busy ? 'Loading…' : 'Show earlier messages'}
               </button>
             )}
             <TurnView turn={turn} />
@@ -79,7 +79,7 @@ function TurnView({ turn }: { turn: Turn }): JSX.Element {
     <article class={'turn ' + turn.state} aria-label={'Call ' + turn.number}>
       <header>
         <span class="number">{count(turn.number)}</span>
-        <strong>{turn.model === null ? (turn.state === 'open' ? 'asks a model…' : 'no answer') : <Text value={turn.model} max={80} />}</strong>
+        <strong>{turn.model === null ? (turn.state === 'open' ? 'waiting for the model…' : 'no response') : <Text value={turn.model} max={80} />}</strong>
         <span>
           <Time at={turn.from} />, <Took from={turn.from} to={turn.to} />
         </span>
@@ -95,7 +95,7 @@ function TurnView({ turn }: { turn: Turn }): JSX.Element {
       {turn.tools.map(tool => (
         <details class="tool" key={tool.id}>
           <summary>
-            <span class="who">Calls</span>
+            <span class="who">Tool calls</span>
             <strong>
               <Text value={tool.name} max={80} />
             </strong>{' '}

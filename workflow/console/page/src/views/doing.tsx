@@ -7,19 +7,19 @@ import { Time } from '../ui/time';
 
 /** In words: what somebody who looks at a run wants to know first. */
 const WORDS: Record<string, string> = {
-  effect: 'runs side effect',
-  retry: 'tries again',
-  timer: 'sleeps',
-  memory: 'waits for memory',
-  signal: 'waits for signal',
-  condition: 'waits for a condition',
-  child: 'waits for child',
-  branches: 'waits for its branches',
-  queue: 'waits in queue',
-  compute: 'computes',
-  code: 'runs its code',
-  wait: 'waits',
-  blocked: 'cannot go on',
+  effect: 'executing side effect',
+  retry: 'retrying',
+  timer: 'sleeping',
+  memory: 'waiting for memory',
+  signal: 'waiting for signal',
+  condition: 'waiting for a condition',
+  child: 'waiting for child workflow',
+  branches: 'waiting for branches',
+  queue: 'waiting in queue',
+  compute: 'computing',
+  code: 'executing workflow code',
+  wait: 'waiting',
+  blocked: 'blocked',
 };
 
 const MOST = 20;
@@ -27,7 +27,7 @@ const MOST = 20;
 /** What a run does, as a reason to end it that is written already. */
 export function inWords(doing: Doing): string {
   const error = doing.lastError ?? '';
-  return error !== '' ? briefError(error) : 'while it ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
+  return error !== '' ? briefError(error) : 'while ' + (WORDS[doing.kind] ?? doing.kind) + (doing.name === '' ? '' : ' ' + doing.name);
 }
 
 /** What a branch does, on one line. */
@@ -74,7 +74,7 @@ export function DoingList({ doing, children }: { doing: Doing[]; children?: Comp
     return null;
   }
   return (
-    <section class="doing" aria-label="Now">
+    <section class="doing" aria-label="Current activity">
       <ul class="plain">
         {doing.slice(0, MOST).map(one => (
           <Item key={one.branch + one.kind + one.name} doing={one} />
@@ -91,7 +91,7 @@ function Item({ doing }: { doing: Doing }): JSX.Element {
   const error = doing.lastError ?? '';
   return (
     <li>
-      <span class="muted">{doing.branch === '' ? 'Now ' : 'Branch ' + doing.branch.replace(/\.$/, '') + ' '}</span>
+      <span class="muted">{doing.branch === '' ? 'Currently ' : 'Branch ' + doing.branch.replace(/\.$/, '') + ' '}</span>
       {doing.kind === 'child' || doing.kind === 'queue' ? (
         <a href={address([doing.kind === 'child' ? 'run' : 'queue', doing.name])}>
           <DoingText doing={doing} />

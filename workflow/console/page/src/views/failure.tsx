@@ -15,7 +15,7 @@ export function causes(trace: string): string[] {
 export function FailureView({ failure }: { failure: Failure }): JSX.Element {
   const trace = failure.trace ?? '';
   return (
-    <section class="notice bad failure" aria-label="Why it failed">
+    <section class="notice bad failure" aria-label="Failure">
       <p>
         <strong>
           <Text value={simpleName(failure.type)} />

@@ -37,7 +37,7 @@ export function FilterBar(props: Props): JSX.Element {
         Search and filter
       </button>
       <div class={shown ? 'line' : 'line wide-only'}>
-        <Typed label="Id or value contains" name="text" {...props} />
+        <Typed label="ID or value contains" name="text" {...props} />
         <Typed label="Error contains" name="failure" {...props} />
         <TypeChoice {...props} />
         <Range label="Started" from="startedFrom" before="startedBefore" {...props} />
@@ -54,31 +54,31 @@ export function FilterBar(props: Props): JSX.Element {
               />
               No progress for a minute
             </label>
-            <label class="check" title="Its code did something else on a node than was recorded, now or earlier">
+            <label class="check" title="On some node, the workflow code does not match the journal, or did not earlier">
               <input
                 type="checkbox"
                 checked={filter.diverged !== ''}
                 onChange={event => onChange({ diverged: event.currentTarget.checked ? 'true' : '' })}
               />
-              A replica differs
+              Diverged replica
             </label>
-            <label class="check" title="Runs that were restarted, and those that have continued as new ones">
+            <label class="check" title="Include runs that were restarted or continued as new">
               <input
                 type="checkbox"
                 checked={filter.earlier !== ''}
                 onChange={event => onChange({ earlier: event.currentTarget.checked ? 'true' : '' })}
               />
-              Earlier runs too
+              Include earlier runs
             </label>
             <Exact
-              label='Took changed("…")'
-              title='Open runs that have taken the new way at this changed("…") in their code: it has to stay'
+              label='New path of changed("…")'
+              title='Open runs that took the new code path at this patch, and still need the changed("…") call'
               name="changed"
               {...props}
             />
             <Exact
-              label='Before changed("…")'
-              title='Open runs that had passed this changed("…") before it was there: the old code has to stay'
+              label='Old path of changed("…")'
+              title='Open runs that passed this point before the patch existed, and still need the old code path'
               name="unchanged"
               {...props}
             />
@@ -95,12 +95,12 @@ export function FilterBar(props: Props): JSX.Element {
           )}
           {filter.idPrefix !== '' && (
             <Removable onRemove={() => onChange({ idPrefix: '' })}>
-              id begins with <Text value={filter.idPrefix} max={60} />
+              ID starts with <Text value={filter.idPrefix} max={60} />
             </Removable>
           )}
           {filter.release !== '' && (
             <Removable onRemove={() => onChange({ release: '' })}>
-              ended by release <Text value={filter.release} max={60} />
+              finished by release <Text value={filter.release} max={60} />
             </Removable>
           )}
           {filter.where.map((condition, i) => (
@@ -299,7 +299,7 @@ function Where({ filter, onChange }: Props): JSX.Element {
         type="text"
         aria-label="Condition on a variable, such as cents>=1000"
         placeholder="cents>=1000"
-        title="A replicated variable or searchable value, one of = != < <= > >=, and what to compare it with"
+        title="A replicated variable or searchable value, an operator (= != < <= > >=) and a value"
         list="searchable"
         spellcheck={false}
         value={text}

@@ -81,8 +81,8 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
         type="text"
         role="combobox"
         autocomplete="off"
-        placeholder="Find an id or value  ( / )"
-        aria-label="Go to the run with this id, or a part of it or of what it is about"
+        placeholder="Search by ID or value  ( / )"
+        aria-label="Go to the run whose ID or searchable value contains this text"
         aria-expanded={matches.length > 0}
         aria-controls={id}
         aria-activedescendant={chosen < 0 ? undefined : id + chosen}
@@ -92,7 +92,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
         onBlur={() => setMatches([])}
       />
       {matches.length > 0 && (
-        <ul class="plain matches" role="listbox" id={id} aria-label="Runs with this in their id or values">
+        <ul class="plain matches" role="listbox" id={id} aria-label="Matching runs">
           {matches.map((run, i) => (
             <li
               key={run.run}

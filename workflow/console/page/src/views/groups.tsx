@@ -40,8 +40,8 @@ export function Groups({ groups, filter, onChange }: Props): JSX.Element | null 
             <th scope="col" class="right">
               Failed
             </th>
-            <th scope="col" class="right" title="On average, of those that completed">
-              Took
+            <th scope="col" class="right" title="Average duration of completed runs">
+              Duration
             </th>
           </tr>
         </thead>
@@ -50,9 +50,9 @@ export function Groups({ groups, filter, onChange }: Props): JSX.Element | null 
             <tr key={group.value}>
               <th scope="row">
                 {by === 'version' || group.value === '' ? (
-                  <Text value={group.value === '' ? (by === 'release' && !isOwn ? 'open, or ended by none' : 'none') : group.value} max={80} />
+                  <Text value={group.value === '' ? (by === 'release' && !isOwn ? 'open, or no release' : 'none') : group.value} max={80} />
                 ) : (
-                  <button type="button" class="link" title="Show these runs alone" onClick={() => onChange(only(group.value))}>
+                  <button type="button" class="link" title="Show only these runs" onClick={() => onChange(only(group.value))}>
                     <Text value={group.value} max={80} />
                   </button>
                 )}

@@ -53,13 +53,13 @@ export function Journal({
           Later
         </button>
         <span class="muted">
-          Page {pages.length}, {count(run.checkpoints)} positions in all
+          Page {pages.length}, {count(run.checkpoints)} positions in total
         </span>
         <span class="space" />
         <Download path={['runs', run.workflow, 'journal']} query={{ run: earlierRun(run) }} file={run.workflow + '.ndjson'} />
       </div>
       {entries.length === 0 ? (
-        <Empty>Nothing is recorded yet.</Empty>
+        <Empty>The journal is empty.</Empty>
       ) : (
         <div class="scroll" tabIndex={0} role="region" aria-label="Journal">
           <table class="list">
@@ -69,7 +69,7 @@ export function Journal({
                   Position
                 </th>
                 <th scope="col">Time</th>
-                <th scope="col">What</th>
+                <th scope="col">Operation</th>
                 <th scope="col" class="wide">
                   Value
                 </th>
@@ -153,7 +153,7 @@ function EntryRow({ entry, run, open, onToggle, onRestart }: RowProps): JSX.Elem
           <td colSpan={5}>
             {entry.input !== undefined && (
               <>
-                <h3>Sent</h3>
+                <h3>Input</h3>
                 <Value value={entry.input} />
                 <h3>Outcome</h3>
               </>

@@ -12,7 +12,7 @@ const MOST = 3;
 export function Meanwhile({ run, onClose }: { run: Run; onClose: () => void }): JSX.Element | null {
   const { data } = useLoad('meanwhile ' + run.workflow, signal => get<RunDetail>(['runs', run.workflow], { values: 'text', valueChars: 0 }, signal));
   return data === null ? null : (
-    <section class="notice" aria-label="Meanwhile">
+    <section class="notice" aria-label="Concurrent change">
       <ul class="plain">
         {(data.actions ?? []).slice(-MOST).map((action, i) => (
           <li key={i}>
@@ -21,7 +21,7 @@ export function Meanwhile({ run, onClose }: { run: Run; onClose: () => void }): 
         ))}
       </ul>
       <p class="tools">
-        Now it is <StatusBadge status={data.status} />
+        Current status: <StatusBadge status={data.status} />
         <button
           type="button"
           class="small"
@@ -30,7 +30,7 @@ export function Meanwhile({ run, onClose }: { run: Run; onClose: () => void }): 
             onClose();
           }}
         >
-          See it as it stands
+          Show current state
         </button>
       </p>
     </section>

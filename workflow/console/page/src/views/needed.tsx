@@ -38,7 +38,7 @@ export function Needed({ statistics, since }: { statistics: Statistics; since: s
   const [opened, setOpened] = useState<Opened | null>(null);
   const runs = loaded.data ?? [];
   return runs.length === 0 && opened === null ? null : (
-    <div class="scroll" tabIndex={0} role="region" aria-label="Runs that need somebody">
+    <div class="scroll" tabIndex={0} role="region" aria-label="Runs that need attention">
       <table class="list needed">
         <tbody>
           {runs.map(run => (

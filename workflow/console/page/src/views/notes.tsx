@@ -1,5 +1,6 @@
 import { Fragment, type JSX } from 'preact';
 import type { RunDetail } from '../api/types';
+import type { Blockage } from '../model/blocked';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 
@@ -8,9 +9,9 @@ const MOST = 20;
 const DONE: Record<string, string> = {
   signal: 'sent a signal',
   update: 'sent an update',
-  cancel: 'asked it to end',
-  terminate: 'terminated it',
-  restart: 'restarted the workflow, which began this run',
+  cancel: 'requested cancellation',
+  terminate: 'terminated the run',
+  restart: 'restarted the workflow, which created this run',
 };
 
 /** Somebody has done something to a run. */
@@ -33,8 +34,9 @@ export function ActionLine({ action }: { action: NonNullable<RunDetail['actions'
 }
 
 /** What is odd about a run, beside what it does: code that differs from what was recorded, what people did, and signals that nobody received. */
-export function RunNotes({ run }: { run: RunDetail }): JSX.Element {
-  const divergences = run.divergences ?? [];
+export function RunNotes({ run, blockage }: { run: RunDetail; blockage: Blockage | null }): JSX.Element {
+  // The notice above shows the error of the nodes that are still blocked.
+  const divergences = (run.divergences ?? []).filter(one => !blockage?.nodes.includes(one.node) && one.message !== blockage?.message);
   const unreceived = run.unreceived ?? [];
   const actions = run.actions ?? [];
   return (
@@ -54,7 +56,7 @@ export function RunNotes({ run }: { run: RunDetail }): JSX.Element {
         </section>
       )}
       {actions.length > 0 && (
-        <section class="notes" aria-label="Who did what">
+        <section class="notes" aria-label="Audit trail">
           <ul class="plain">
             {actions.slice(-MOST).map((one, i) => (
               <li key={i}>
@@ -66,7 +68,7 @@ export function RunNotes({ run }: { run: RunDetail }): JSX.Element {
       )}
       {unreceived.length > 0 && (
         <p class="notes">
-          {'Sent, and not received yet: '}
+          {'Pending signals: '}
           {unreceived.slice(0, MOST).map((name, i) => (
             <span key={i}>
               {i > 0 && ', '}

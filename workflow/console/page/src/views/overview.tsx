@@ -42,14 +42,14 @@ export function Overview(): JSX.Element {
         <h2>Nodes</h2>
         {shown !== null && <Nodes cluster={shown} />}
         <Command
-          label="Commands ask these nodes after"
+          label="To connect the CLI to this cluster"
           text={peers === undefined || peers === '' ? undefined : 'export RAFTORAL_PEERS=' + peers}
         />
       </section>
       <section>
         <h2>
           Workflows{' '}
-          <a class="aside" href={address(['runs'], { groupBy: 'release' })} title="Runs, failures and times of each release of your service">
+          <a class="aside" href={address(['runs'], { groupBy: 'release' })} title="Runs, failures and durations per release of your service">
             by release
           </a>
         </h2>
@@ -72,19 +72,19 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
       <p class="verdict">
         <strong>
           {health === 'fine'
-            ? 'All is well'
+            ? 'Healthy'
             : health === 'looking'
-              ? 'Looking at the runs…'
+              ? 'Checking runs…'
               : cluster.leader === null
-                ? 'There is no leader: nothing goes on'
-                : 'Something needs you'}
+                ? 'No leader: workflows are stalled'
+                : 'Needs attention'}
         </strong>
         <span class="muted">
           {' '}
           {counted(cluster.nodes.length, 'node')}
           {cluster.leader !== null && (
             <>
-              , <Text value={cluster.leader} /> leads in term {count(cluster.term)}
+              , leader <Text value={cluster.leader} />, term {count(cluster.term)}
             </>
           )}
         </span>
@@ -109,7 +109,7 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
               <strong>
                 <Text value={node.node} />
               </strong>{' '}
-              cannot go on with <a href={address(['runs'], { status: 'RUNNING', diverged: 'true' })}>{counted(node.blockedRuns, 'run')}</a>
+              is blocked on <a href={address(['runs'], { status: 'RUNNING', diverged: 'true' })}>{counted(node.blockedRuns, 'run')}</a>
             </li>
           ))}
           {failed > 0 && (
@@ -124,8 +124,8 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
           )}
           {stuck !== null && statistics !== null && (
             <li>
-              <a href={address(['runs'], { status: 'RUNNING', stuckSeconds: TROUBLE_SECONDS })}>{counted(statistics.troubled, 'run')}</a> in
-              trouble, longest{' '}
+              <a href={address(['runs'], { status: 'RUNNING', stuckSeconds: TROUBLE_SECONDS })}>{counted(statistics.troubled, 'run')}</a> stuck,
+              oldest{' '}
               <a href={address(['run', stuck.workflow])}>
                 <Text value={stuck.workflow} max={80} />
               </a>
@@ -156,10 +156,10 @@ function HeldQueues({ started }: { started: number }): JSX.Element | null {
           <a href={address(['queue', queue.queue])}>
             <Text value={queue.queue} max={80} />
           </a>{' '}
-          is paused, and {count(queue.waiting)} wait there
+          is paused with {count(queue.waiting)} waiting
           {queue.oldestAt !== null && (
             <>
-              , the first one since <Time at={queue.oldestAt} withDistance />
+              , the oldest since <Time at={queue.oldestAt} withDistance />
             </>
           )}
         </li>
@@ -178,13 +178,13 @@ function Away({ node, cluster }: { node: Node; cluster: Cluster }): JSX.Element 
       <strong>
         <Text value={node.node} />
       </strong>{' '}
-      does not answer at <Text value={node.address} />:{' '}
+      is unreachable at <Text value={node.address} />:{' '}
       {cluster.leader === null
-        ? 'more than half of the nodes have to run before anything goes on.'
-        : present.map(one => one.node).join(' and ') + ' do its work.' + (2 * (present.length - 1) <= cluster.nodes.length ? ' If another one goes, everything stops.' : '')}
+        ? 'workflows resume when a majority of the nodes is running.'
+        : 'its workflows run on ' + present.map(one => one.node).join(' and ') + '.' + (2 * (present.length - 1) <= cluster.nodes.length ? ' If another node fails, the cluster loses its quorum.' : '')}
       <span class="todo">
-        If its process has ended, the last lines of its log say why: mend that, and start it with the same command and data. If it still
-        runs, something between the machines keeps the others from reaching it.
+        If the process has exited, find the cause at the end of its log, fix it, and restart the node with the same command and data. If it
+        is still running, check the network between the nodes.
       </span>
     </>
   );
@@ -227,7 +227,7 @@ function Rates(): JSX.Element {
     />
   );
   return (
-    <section class="rates" aria-label="What happened lately">
+    <section class="rates" aria-label="Throughput">
       {chart('Started', 'started', hour.starts)}
       {chart('Ended', 'ended', hour.ends)}
       {chart('Failed', 'failed', hour.failures)}
@@ -247,13 +247,13 @@ function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
             <th scope="col">Node</th>
             <th scope="col">Role</th>
             <th scope="col" class="right">
-              Acts for
+              Share
             </th>
             <th scope="col" class="right">
-              Behind
+              Lag
             </th>
             <th scope="col" class="right">
-              Clock
+              Clock skew
             </th>
             <th scope="col" class="right">
               Free disk
@@ -288,7 +288,7 @@ function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX
         {node.reachable ? (
           <span class={'role ' + (node.role === 'leader' ? 'leader' : '')}>{node.role}</span>
         ) : (
-          <span class="bad-text">does not answer</span>
+          <span class="bad-text">unreachable</span>
         )}
         {node.reachable && node.role === 'leader' && !node.active && <span class="muted"> not active yet</span>}
       </td>
@@ -334,7 +334,7 @@ function Types({ statistics }: { statistics: Statistics }): JSX.Element {
   }
   const columns = STATUSES.filter(status => totals.has(status));
   if (types.size === 0) {
-    return <Empty>There is no run yet.</Empty>;
+    return <Empty>No runs yet.</Empty>;
   }
   const cell = (number: number | undefined, query: Record<string, string>): JSX.Element =>
     number === undefined || number === 0 ? <span class="none">–</span> : <a href={address(['runs'], query)}>{count(number)}</a>;
@@ -382,7 +382,7 @@ function Types({ statistics }: { statistics: Statistics }): JSX.Element {
           </tfoot>
         )}
       </table>
-      {!statistics.index.ready && <p class="muted">The index of runs is being built: {count(statistics.index.indexed)} so far.</p>}
+      {!statistics.index.ready && <p class="muted">The search index is being built: {count(statistics.index.indexed)} runs so far.</p>}
       {(statistics.index.omitted ?? 0) > 0 && (
         <p class="muted">The search index is full: these counts omit {count(statistics.index.omitted ?? 0)} older runs.</p>
       )}

@@ -12,11 +12,11 @@ import { Text } from '../ui/text';
 export type QueueChange = 'pause' | 'resume' | 'drain' | 'purge' | 'delete';
 
 const CHANGES: Record<QueueChange, { title: string; explained: string; done: string }> = {
-  pause: { title: 'Pause', explained: 'Nothing begins until it is resumed. What has begun goes on, and more may come to wait.', done: 'The queue is paused' },
-  resume: { title: 'Resume', explained: 'What waits begins, and more may come.', done: 'The queue goes on' },
-  drain: { title: 'Drain', explained: 'It takes no more. What waits begins, until nothing is left.', done: 'The queue takes no more' },
-  purge: { title: 'Purge', explained: 'Runs that wait now end as terminated, without having begun. Nothing brings them back.', done: 'The queue was purged' },
-  delete: { title: 'Delete', explained: 'What has begun goes on. Who asks for it afterwards is refused.', done: 'The queue is deleted' },
+  pause: { title: 'Pause', explained: 'Stops dispatching until the queue is resumed. Running entries continue, and new entries are still accepted.', done: 'The queue is paused' },
+  resume: { title: 'Resume', explained: 'Dispatches waiting entries and accepts new ones.', done: 'The queue was resumed' },
+  drain: { title: 'Drain', explained: 'Rejects new entries. Waiting entries are dispatched until the queue is empty.', done: 'The queue is draining' },
+  purge: { title: 'Purge', explained: 'Terminates all waiting runs before they start. This cannot be undone.', done: 'The queue was purged' },
+  delete: { title: 'Delete', explained: 'Running entries continue. Later requests for this queue are rejected.', done: 'The queue is deleted' },
 };
 
 /** Changes a queue, unless somebody else has since it was shown. */
@@ -30,7 +30,7 @@ export function QueueDialog({ queue, change, onClose }: { queue: Queue; change: 
           {title} <Text value={queue.queue} max={60} />
         </>
       }
-      confirm={change === 'purge' ? 'End ' + counted(queue.waiting, 'entry', 'entries') : title}
+      confirm={change === 'purge' ? 'Purge ' + counted(queue.waiting, 'entry', 'entries') : title}
       danger={hard}
       form={change}
       send={({ dryRun, key }: Try) =>
@@ -70,7 +70,7 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
     waiting: shown(limits.waiting),
   });
   const [periodMs, setPeriodMs] = useState(limits.periodMs ?? 1_000);
-  const field = (label: string, part: keyof typeof fields, none = 'any number'): JSX.Element => (
+  const field = (label: string, part: keyof typeof fields, none = 'unlimited'): JSX.Element => (
     <label class="field">
       {label}
       <input
@@ -108,12 +108,12 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
           </>
         )
       }
-      confirm={queue === null ? 'Create' : 'Change'}
+      confirm={queue === null ? 'Create' : 'Save'}
       form={name + body}
-      missing={name.trim() === '' ? 'Give it a name' : wrong !== undefined ? '"' + wrong + '" is no whole number' : ''}
+      missing={name.trim() === '' ? 'Enter a name' : wrong !== undefined ? '"' + wrong + '" is not a whole number' : ''}
       send={({ dryRun, key }: Try) => send('PUT', ['queues', name.trim()], body, { query: { dryRun, revision: queue?.revision ?? NO_QUEUE }, key })}
       onDone={() => {
-        announce(queue === null ? 'The queue is there' : 'The limits hold now');
+        announce(queue === null ? 'The queue was created' : 'The limits were updated');
         onClose();
         go(address(['queue', name.trim()]));
       }}
@@ -125,12 +125,12 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
           <input type="text" value={name} onInput={event => setName(event.currentTarget.value)} />
         </label>
       )}
-      {field('At a time, in the whole cluster', 'running')}
-      {field('At a time for each key', 'runningPerKey')}
+      {field('Concurrency limit, cluster-wide', 'running')}
+      {field('Concurrency limit per key', 'runningPerKey')}
       <div class="beside">
-        {field('May begin', 'rate')}
+        {field('Rate limit', 'rate')}
         <label class="field">
-          in
+          Period
           <select value={String(periodMs)} onChange={event => setPeriodMs(Number(event.currentTarget.value))}>
             {Object.entries({ ...(PERIODS[periodMs] === undefined && { [periodMs]: periodMs + ' ms' }), ...PERIODS }).map(([ms, text]) => (
               <option key={ms} value={ms}>
@@ -140,8 +140,8 @@ export function LimitsDialog({ queue, onClose }: { queue: Queue | null; onClose:
           </select>
         </label>
       </div>
-      {field('May wait; more are refused', 'waiting', '1000000')}
-      {queue !== null && <p class="muted">It holds at once. What has begun goes on, also above a lower limit.</p>}
+      {field('Maximum waiting entries', 'waiting', '1000000')}
+      {queue !== null && <p class="muted">New limits apply immediately. Running entries continue, even if they exceed a lowered limit.</p>}
     </ActionDialog>
   );
 }

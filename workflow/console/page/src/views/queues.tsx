@@ -51,7 +51,7 @@ export function Queues(): JSX.Element {
       {list.data === null ? (
         list.problem === null && <Loading />
       ) : list.data.queues.length === 0 ? (
-        <Empty>There is none. In a queue workflows and side effects wait until there is room for them.</Empty>
+        <Empty>No queues. A queue limits the concurrency and rate of workflows and side effects.</Empty>
       ) : (
         <div class="scroll" tabIndex={0} role="region" aria-label="Queues">
           <table class="list">
@@ -63,13 +63,13 @@ export function Queues(): JSX.Element {
                 <th scope="col" class="right">
                   Waiting
                 </th>
-                <th scope="col">Longest</th>
-                <th scope="col">Have a place</th>
+                <th scope="col">Oldest</th>
+                <th scope="col">Permits in use</th>
                 <th scope="col" class="right">
-                  Begin a second
+                  Dispatched per second
                 </th>
                 <th scope="col" class="wide">
-                  Allows
+                  Limits
                 </th>
               </tr>
             </thead>
@@ -103,7 +103,7 @@ export function Queues(): JSX.Element {
 /** What people have done to it. */
 function State({ queue }: { queue: Queue }): JSX.Element | null {
   return !queue.paused && !queue.draining ? null : (
-    <span class="warn-text">{[queue.paused && 'paused', queue.draining && 'takes no more'].filter(Boolean).join(', ')}</span>
+    <span class="warn-text">{[queue.paused && 'paused', queue.draining && 'draining'].filter(Boolean).join(', ')}</span>
   );
 }
 
@@ -116,7 +116,7 @@ function Places({ queue }: { queue: Queue }): JSX.Element {
       {most > 0 && (
         <>
           {' of ' + count(most)}
-          <progress aria-label="Places that are taken" value={Math.min(queue.running, most)} max={most} />
+          <progress aria-label="Permits in use" value={Math.min(queue.running, most)} max={most} />
         </>
       )}
     </span>
@@ -154,37 +154,37 @@ export function QueueView({ route }: { route: Route }): JSX.Element {
         </h1>
         <State queue={queue} />
         {mayAct && (
-          <div class="actions" role="group" aria-label="What can be done">
+          <div class="actions" role="group" aria-label="Actions">
             {queue.paused || queue.draining ? button('Resume', 'resume') : button('Pause', 'pause')}
             {!queue.draining && button('Drain', 'drain')}
-            {button('Change the limits', 'limits')}
+            {button('Edit limits', 'limits')}
             {queue.waiting > 0 ? button('Purge', 'purge', true) : button('Delete', 'delete', true)}
           </div>
         )}
       </div>
       <p class="facts">
         <span>{limitsInWords(queue.limits)}</span>
-        <span>{counted(queue.begun, 'entry', 'entries')} begun</span>
+        <span>{counted(queue.begun, 'entry', 'entries')} dispatched</span>
         {queue.oldestAt !== null && (
           <span>
-            the first one waits since <Time at={queue.oldestAt} withDistance />
+            oldest waiting since <Time at={queue.oldestAt} withDistance />
           </span>
         )}
       </p>
       <ProblemNotice problem={loaded.problem} />
       <section class="rates" aria-label="Since this page was opened">
         {chart('Waiting', 'started', '', samples.map(sample => sample.waiting))}
-        {chart('Have a place' + ((queue.limits.running ?? 0) > 0 ? ', of ' + count(queue.limits.running!) : ''), 'effects', '', samples.map(sample => sample.running))}
-        {chart('Begin', 'ended', 'a second', samples.map(sample => sample.begunPerSecond))}
+        {chart('Permits in use' + ((queue.limits.running ?? 0) > 0 ? ', of ' + count(queue.limits.running!) : ''), 'effects', '', samples.map(sample => sample.running))}
+        {chart('Dispatched', 'ended', 'per second', samples.map(sample => sample.begunPerSecond))}
       </section>
       <div class="halves">
         <section>
-          <h2>Have a place</h2>
-          <Entries entries={queue.places ?? []} total={queue.running} none="Nobody has one." />
+          <h2>Permit holders</h2>
+          <Entries entries={queue.places ?? []} total={queue.running} none="No permits are in use." />
         </section>
         <section>
-          <h2>Wait, in the order in which they came</h2>
-          <Entries entries={queue.waits ?? []} total={queue.waiting} none="Nobody waits." />
+          <h2>Waiting, in order of arrival</h2>
+          <Entries entries={queue.waits ?? []} total={queue.waiting} none="No entries are waiting." />
         </section>
       </div>
       {open !== null &&

@@ -12,14 +12,14 @@ import { Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
 
 const STATES: Record<Replica['state'], { label: string; explained: string }> = {
-  ACTIVE: { label: 'runs it', explained: 'Carries out its side effects, and proposes what came of them.' },
-  SHADOW: { label: 'follows', explained: 'Runs the same code without side effects, ready to carry on.' },
-  COLD: { label: 'keeps the journal', explained: 'Does not run the code, and would begin with the journal.' },
-  ASLEEP: { label: 'asleep', explained: 'Nothing to do: no node has a thread for it until something wakes it.' },
-  BLOCKED: { label: 'cannot go on', explained: 'The run goes on where it can.' },
-  ENDED: { label: 'ended', explained: 'Knows the end.' },
-  UNKNOWN: { label: 'does not know it', explained: 'It may be behind, or be of another release.' },
-  UNREACHABLE: { label: 'does not answer', explained: 'It will catch up when it is back.' },
+  ACTIVE: { label: 'Active', explained: 'Executes the side effects and proposes their outcomes.' },
+  SHADOW: { label: 'Shadow', explained: 'Runs the same code without side effects, ready for failover.' },
+  COLD: { label: 'Cold', explained: 'Stores the journal, and replays it on failover.' },
+  ASLEEP: { label: 'Sleeping', explained: 'The run uses no thread on any node until it is woken.' },
+  BLOCKED: { label: 'Blocked', explained: 'This replica cannot continue the run.' },
+  ENDED: { label: 'Finished', explained: 'The run has finished.' },
+  UNKNOWN: { label: 'Unknown', explained: 'The node does not know this run. It may be lagging, or run another release.' },
+  UNREACHABLE: { label: 'Unreachable', explained: 'The node catches up when it reconnects.' },
 };
 
 /** The replicas of a run beside each other, small: a glance says whether they agree. */
@@ -44,22 +44,21 @@ function Position({ replica, run }: { replica: Replica; run: RunDetail }): JSX.E
 }
 
 /** Offered where a run is seen first: most people come for it. */
-export function RetryBlocked({ run, replicas, onDone }: { run: RunDetail; replicas: Replica[]; onDone: () => void }): JSX.Element | null {
+export function RetryBlocked({ run, node, onDone }: { run: RunDetail; node: string | undefined; onDone: () => void }): JSX.Element | null {
   const [open, setOpen] = useState(false);
   const mayAct = useMayAct();
-  const blocked = replicas.find(replica => replica.state === 'BLOCKED');
-  if (blocked === undefined || !mayAct) {
+  if (node === undefined || !mayAct) {
     return null;
   }
   return (
     <>
       <button type="button" class="small" onClick={() => setOpen(true)}>
-        Retry <Text value={blocked.node} max={40} />…
+        Retry <Text value={node} max={40} />…
       </button>
       {open && (
         <HelpDialog
           how="retry"
-          node={blocked.node}
+          node={node}
           run={run}
           onClose={() => {
             setOpen(false);
@@ -72,7 +71,8 @@ export function RetryBlocked({ run, replicas, onDone }: { run: RunDetail; replic
 }
 
 /** Side by side: where each replica is, what keeps it from going on, and how to help it. */
-export function ReplicasView({ run, loaded }: { run: RunDetail; loaded: Loaded<ReplicaList> }): JSX.Element {
+export function ReplicasView(props: { run: RunDetail; loaded: Loaded<ReplicaList>; shownError: string | undefined }): JSX.Element {
+  const { run, loaded, shownError } = props;
   const [open, setOpen] = useState<{ how: 'retry' | 'skip'; node: string } | null>(null);
   if (loaded.data === null) {
     return loaded.problem === null ? <Loading /> : <ProblemNotice problem={loaded.problem} onRetry={loaded.reload} />;
@@ -82,7 +82,13 @@ export function ReplicasView({ run, loaded }: { run: RunDetail; loaded: Loaded<R
     <>
       <div class="replicas">
         {loaded.data.replicas.map(replica => (
-          <ReplicaCard key={replica.node} replica={replica} furthest={furthest} onOpen={how => setOpen({ how, node: replica.node })} />
+          <ReplicaCard
+            key={replica.node}
+            replica={replica}
+            furthest={furthest}
+            shownError={shownError}
+            onOpen={how => setOpen({ how, node: replica.node })}
+          />
         ))}
       </div>
       <Command text={loaded.data.command} />
@@ -103,10 +109,13 @@ export function ReplicasView({ run, loaded }: { run: RunDetail; loaded: Loaded<R
 function ReplicaCard({
   replica,
   furthest,
+  shownError,
   onOpen,
 }: {
   replica: Replica;
   furthest: number;
+  /** The error at the top of the page, which the card does not repeat. */
+  shownError: string | undefined;
   onOpen: (how: 'retry' | 'skip') => void;
 }): JSX.Element {
   const mayAct = useMayAct();
@@ -129,22 +138,24 @@ function ReplicaCard({
       )}
       {problem !== null && (
         <div class="problem">
-          <p class="bad-text">
-            <Text value={problem.message} max={3_000} />
-          </p>
+          {problem.message !== shownError && (
+            <p class="bad-text">
+              <Text value={problem.message} max={3_000} />
+            </p>
+          )}
           {problem.kind === 'DIVERGED' && (
             <dl>
-              <dt>The journal has</dt>
+              <dt>Recorded in the journal</dt>
               <dd>
                 <Text value={problem.expected ?? ''} max={500} />
               </dd>
-              <dt>The code wants</dt>
+              <dt>Requested by the code</dt>
               <dd>
                 <Text value={problem.actual ?? ''} max={500} />
               </dd>
               {(problem.line ?? '') !== '' && (
                 <>
-                  <dt>Line</dt>
+                  <dt>Source line</dt>
                   <dd>
                     <code>{problem.line}</code>
                   </dd>
@@ -154,7 +165,7 @@ function ReplicaCard({
           )}
           {problem.stack !== undefined && problem.stack.length > 0 && (
             <details>
-              <summary>Where its thread is</summary>
+              <summary>Stack trace</summary>
               <pre tabIndex={0}>{problem.stack.join('\n')}</pre>
               <Copy text={problem.stack.join('\n')} />
             </details>
@@ -195,22 +206,22 @@ function HelpDialog({
           <Text value={node} />
         </>
       }
-      confirm={retry ? 'Read the journal again' : 'Go on without it'}
+      confirm={retry ? 'Replay the journal' : 'Skip the replica'}
       danger={!retry}
       form={node}
       send={({ dryRun, key }: Try) =>
         send('POST', ['runs', run.workflow, 'replicas', how], jsonObject({ node: JSON.stringify(node) }), { query: { dryRun }, key })
       }
       onDone={() => {
-        announce(retry ? 'The replica reads the journal again' : 'The run goes on without this replica');
+        announce(retry ? 'The replica is replaying the journal' : 'The replica was skipped');
         onClose();
       }}
       onClose={onClose}
     >
       <p>
         {retry
-          ? 'It begins with the journal once more: that helps after its code or its node was put right.'
-          : 'Until the run ends, this node has no shadow of it. If the active node fails, another one carries on.'}
+          ? 'The replica replays the journal from the start. Do this after you have fixed the code or the node.'
+          : 'This node keeps no shadow for the rest of the run. If the owner fails, another node takes over.'}
       </p>
     </ActionDialog>
   );

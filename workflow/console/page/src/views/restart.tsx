@@ -64,20 +64,20 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
         </>
       }
       wide
-      confirm={kept === null ? 'Restart' : kept === 0 ? 'Begin anew' : 'Keep ' + count(kept) + ' and go on from there'}
+      confirm={kept === null ? 'Restart' : kept === 0 ? 'Restart from the beginning' : 'Restart after position ' + count(kept)}
       form={String(chosen)}
       send={({ dryRun, key }: Try) =>
         send('POST', ['runs', run.workflow, 'restart'], jsonObject({ position: String(chosen) }), { query: { dryRun, run: meant(run) }, key })
       }
       onPlan={planned => setPlan(planned.restart ?? null)}
       onDone={() => {
-        announce('The run goes on from position ' + (kept ?? 0));
+        announce('The run was restarted from position ' + (kept ?? 0));
         onClose();
       }}
       onClose={onClose}
       meanwhile={<Meanwhile run={run} onClose={onClose} />}
     >
-      <p class="muted">A new run of the same id begins with what is kept. What was kept is not done again.</p>
+      <p class="muted">This creates a new run with the same ID. Kept steps are not executed again.</p>
       <div class="restart">
         <div class="places" ref={list} role="radiogroup" aria-label="The last step to keep">
           {timeline.data === null && <Loading />}
@@ -117,7 +117,7 @@ function Place(
       <span class={props.failed ? 'bad-text' : ''}>
         <Text value={props.label} max={80} />
       </span>
-      <span class="muted">{stays ? 'kept' : 'again'}</span>
+      <span class="muted">{stays ? 'kept' : 'rerun'}</span>
     </label>
   );
 }
@@ -127,9 +127,9 @@ function Plan({ plan }: { plan: NonNullable<Restarted['restart']> }): JSX.Elemen
   return (
     <>
       <p>
-        <strong>{counted(plan.kept, 'position')}</strong> stay.{' '}
-        {plan.signals > 0 && 'What came later is delivered again: ' + counted(plan.signals, 'signal') + '. '}
-        {total === 0 ? 'No side effect that has run comes after it.' : 'These may run again, since they came later:'}
+        <strong>{counted(plan.kept, 'position')}</strong> kept.{' '}
+        {plan.signals > 0 && 'Redelivered: ' + counted(plan.signals, 'signal') + '. '}
+        {total === 0 ? 'No executed side effect follows this position.' : 'These side effects may be executed again:'}
       </p>
       {total > 0 && (
         <ul class="plain">

@@ -21,9 +21,9 @@ export type Message = 'signal' | 'update' | 'query';
 const PATHS: Record<Message, string> = { signal: 'signals', update: 'updates', query: 'queries' };
 
 const EXPLAINED: Record<Message, string> = {
-  signal: 'The run gets the value, and deals with it when its code comes to it.',
-  update: 'The run gets the value, and its code answers or refuses.',
-  query: 'Answers from committed state, and changes nothing. Replicated variables can be asked by name too.',
+  signal: 'The signal is stored until the workflow code receives it.',
+  update: 'The workflow either rejects the update, or handles it and returns a result.',
+  query: 'A query reads committed state and changes nothing. You can also query a replicated variable by its name.',
 };
 
 function handlers(type: WorkflowType | undefined, message: Message): Handler[] {
@@ -59,10 +59,10 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
     <ActionDialog<Done | Answered>
       title={
         <>
-          {query ? 'Ask' : message === 'signal' ? 'Signal' : 'Update'} <Text value={run.workflow} max={60} />
+          {query ? 'Query' : message === 'signal' ? 'Signal' : 'Update'} <Text value={run.workflow} max={60} />
         </>
       }
-      confirm={query ? 'Ask' : 'Send'}
+      confirm={query ? 'Run query' : 'Send'}
       harmless={query}
       form={name + '\n' + (value.json ?? '')}
       missing={name === '' ? 'Choose a name' : value.problem}
@@ -85,7 +85,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
       {name !== '' && <ValueEditor key={name} schema={schemaOf(handler)} value={value} optional={query} onChange={setValue} />}
       {answer !== null && (
         <section aria-live="polite">
-          <h3>Answer</h3>
+          <h3>Result</h3>
           <Value value={{ text: answer, length: answer.length }} />
         </section>
       )}
@@ -135,7 +135,7 @@ export function NameField({
               onChange(other ? onlyName(known) : '');
             }}
           >
-            {other ? 'Choose' : 'Another one'}
+            {other ? 'Choose from list' : 'Other name'}
           </button>
         )}
       </span>
@@ -165,7 +165,7 @@ export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'te
         })
       }
       onDone={() => {
-        announce(cancel ? 'The run was asked to end' : 'The run was ended');
+        announce(cancel ? 'Cancellation was requested' : 'The run was terminated');
         onClose();
       }}
       onClose={onClose}
@@ -173,11 +173,11 @@ export function EndDialog({ run, how, onClose }: { run: Run; how: 'cancel' | 'te
     >
       <p>
         {cancel
-          ? 'Its code hears of it where it waits, and may undo what it has done.'
-          : 'It ends at once. Its code is not asked, so nothing is undone: a cancellation is usually better.'}
+          ? 'The workflow is notified of the cancellation at its next wait, and can run its compensations.'
+          : 'The run stops immediately. No workflow code or compensation runs, so prefer to cancel it.'}
       </p>
       <label class="field">
-        Reason, kept with the run
+        Reason (recorded with the run)
         <input
           type="text"
           value={reason}

@@ -4,6 +4,7 @@ import { get } from '../api/client';
 import { useEvent } from '../api/live';
 import { useLoad } from '../api/load';
 import type { ReplicaList, Run, RunChange, RunDetail, RunPage, Timeline, ValueText } from '../api/types';
+import { blockageOf } from '../model/blocked';
 import { talks } from '../model/conversation';
 import { earlierRun, isLatest } from '../model/runs';
 import { count, counted } from '../model/text';
@@ -11,12 +12,13 @@ import { address, type Route } from '../router';
 import { useMayAct } from '../session';
 import { Copy } from '../ui/copy';
 import { Loading, ProblemNotice } from '../ui/notice';
-import { StatusBadge } from '../ui/status';
+import { BlockedBadge, StatusBadge } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time, Took } from '../ui/time';
 import { Value } from '../ui/value';
 import { About } from './about';
 import { Answer } from './answer';
+import { BlockedNotice } from './blocked';
 import { ConversationView } from './conversation';
 import { DoingList } from './doing';
 import { FailureView } from './failure';
@@ -72,6 +74,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   }
   const detail = run.data;
   const newest = isLatest(detail);
+  const blockage = blockageOf(detail, replicas.data?.replicas ?? []);
   const open = (wanted: Open): void => setOpened({ ...wanted, run: detail });
   const whole =
     (name: string): (() => Promise<ValueText>) =>
@@ -81,7 +84,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
     };
   const to = (other: Tab): string => address(['run', id], { run: number, tab: other === 'timeline' ? '' : other });
   const tabs: Record<Tab, ComponentChildren> = {
-    timeline: 'Time line',
+    timeline: 'Timeline',
     conversation: 'Conversation',
     variables: <>Variables {detail.variables.length > 0 && <Count of={detail.variables.length} />}</>,
     values: 'Input and result',
@@ -95,32 +98,40 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   };
   return (
     <main class="run">
-      <Head run={detail} newest={newest} onOpen={open} />
+      <Head run={detail} newest={newest} blocked={blockage?.stopsRun === true} onOpen={open} />
       <ProblemNotice problem={run.problem} />
       {!newest && (
         <p class="notice">
-          This is an earlier run. <a href={address(['run', id])}>See the present one</a>
+          This is an earlier run. <a href={address(['run', id])}>Show the latest run</a>
         </p>
       )}
       {newest && replicas.data !== null && replicas.data.replicas.some(one => one.state !== 'ENDED') && (
         <div class="replica-line">
           <ReplicaStrip run={detail} replicas={replicas.data.replicas} to={to('replicas')} />
-          {tab !== 'replicas' && <RetryBlocked run={detail} replicas={replicas.data.replicas} onDone={replicas.reload} />}
         </div>
       )}
       {detail.failure !== null && detail.failure !== undefined && <FailureView failure={detail.failure} />}
-      {detail.problem !== null && detail.problem !== undefined && detail.problem !== '' && (
-        <p class="notice bad">
-          <Text value={detail.problem} max={2_000} />
-        </p>
+      {blockage !== null && (
+        <BlockedNotice blockage={blockage}>
+          {tab !== 'replicas' && (
+            <RetryBlocked
+              run={detail}
+              node={blockage.nodes[0]}
+              onDone={() => {
+                replicas.reload();
+                run.reload();
+              }}
+            />
+          )}
+        </BlockedNotice>
       )}
       {detail.endedAt === null && (
-        <DoingList doing={detail.doing}>
+        <DoingList doing={detail.doing.filter(one => one.kind !== 'blocked')}>
           <Answer run={detail} onOther={() => open({ kind: 'signal' })} onDone={run.reload} />
         </DoingList>
       )}
-      <RunNotes run={detail} />
-      <nav class="tabs" aria-label="Parts of the run">
+      <RunNotes run={detail} blockage={blockage} />
+      <nav class="tabs" aria-label="Run details">
         {TABS.filter(one => one !== 'conversation' || one === tab || TALKING.has(detail.type)).map(one => (
           <a key={one} href={to(one)} aria-current={one === tab ? 'page' : undefined}>
             {tabs[one]}
@@ -149,7 +160,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
           <section>
             <h2>Result</h2>
             {detail.result === undefined ? (
-              <p class="muted">{detail.endedAt === null ? 'It has not ended.' : 'It ended without one.'}</p>
+              <p class="muted">{detail.endedAt === null ? 'The run has not finished.' : 'The run finished without a result.'}</p>
             ) : (
               <Value value={detail.result} whole={whole('result')} />
             )}
@@ -157,7 +168,7 @@ export function RunView({ route }: { route: Route }): JSX.Element {
           <HeaderList run={detail} />
         </div>
       )}
-      {tab === 'replicas' && <ReplicasView run={detail} loaded={replicas} />}
+      {tab === 'replicas' && <ReplicasView run={detail} loaded={replicas} shownError={blockage?.message} />}
       {tab === 'journal' && <Journal run={detail} version={version} onRestart={position => open({ kind: 'restart', position })} />}
       {tab === 'related' && <Related run={detail} />}
       {opened !== null && <RunDialog open={opened} onClose={close} />}
@@ -175,13 +186,13 @@ function Gone({ id, number }: { id: string; number: string }): JSX.Element {
         <Text value={id} max={300} />
       </h1>
       <p class="notice">
-        {number === '' ? 'No run has this id' : 'Run ' + number + ' of this id is not there'}: it was never started, was deleted, or its
+        {number === '' ? 'No run has this ID' : 'Run ' + number + ' of this ID was not found'}: it was never started, was deleted, or its
         retention period has passed.
       </p>
       <ul class="plain leads">
         {number !== '' && (
           <li>
-            <a href={address(['run', id])}>The newest run of this id</a>
+            <a href={address(['run', id])}>Latest run of this ID</a>
           </li>
         )}
         {runs.map(one => (
@@ -193,7 +204,7 @@ function Gone({ id, number }: { id: string; number: string }): JSX.Element {
           </li>
         ))}
         <li>
-          <a href={address(['runs'], { text: id })}>Find runs with “{id.slice(0, 60)}” in their id or values</a>
+          <a href={address(['runs'], { text: id })}>Find runs with “{id.slice(0, 60)}” in their ID or values</a>
         </li>
       </ul>
     </>
@@ -223,7 +234,8 @@ function Count({ of }: { of: number }): JSX.Element {
   return <span class="number">{count(of)}</span>;
 }
 
-function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen: (open: Open) => void }): JSX.Element {
+function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen: (open: Open) => void }): JSX.Element {
+  const { run, newest, blocked, onOpen } = props;
   const open = run.endedAt === null;
   const mayAct = useMayAct();
   const deleteButton = !open && mayAct && (
@@ -237,9 +249,9 @@ function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen
         <h1>
           <Text value={run.workflow} max={300} />
         </h1>
-        <Copy text={run.workflow} label="Copy id" />
+        <Copy text={run.workflow} label="Copy ID" />
         {newest && (
-          <div class="actions" role="group" aria-label="What can be done">
+          <div class="actions" role="group" aria-label="Actions">
             {open && mayAct && (
               <>
                 <button type="button" onClick={() => onOpen({ kind: 'signal' })}>
@@ -251,7 +263,7 @@ function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen
               </>
             )}
             <button type="button" onClick={() => onOpen({ kind: 'query' })}>
-              Ask…
+              Query…
             </button>
             {mayAct && (
               <button
@@ -278,7 +290,7 @@ function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen
         {!newest && deleteButton && <div class="actions">{deleteButton}</div>}
       </div>
       <p class="facts">
-        <StatusBadge status={run.status} />
+        {blocked ? <BlockedBadge /> : <StatusBadge status={run.status} />}
         <span>
           <a href={address(['runs'], { type: run.type })}>
             <Text value={run.type} max={80} />
@@ -286,17 +298,17 @@ function Head({ run, newest, onOpen }: { run: RunDetail; newest: boolean; onOpen
           <span class="muted">v{run.version}</span>
         </span>
         <span>
-          began <Time at={run.startedAt} withDistance />
+          started <Time at={run.startedAt} withDistance />
         </span>
         {run.endedAt !== null && (
           <span>
-            ended <Time at={run.endedAt} />, took <Took from={run.startedAt} to={run.endedAt} />
+            finished <Time at={run.endedAt} />, took <Took from={run.startedAt} to={run.endedAt} />
           </span>
         )}
         <span>{counted(run.checkpoints, 'checkpoint')}</span>
         {run.owner !== null && run.owner !== undefined && (
           <span>
-            <Text value={run.owner} max={40} /> acts for it
+            Owner: <Text value={run.owner} max={40} />
           </span>
         )}
         {run.parent !== null && run.parent !== undefined && (
@@ -351,21 +363,21 @@ function Related({ run }: { run: RunDetail }): JSX.Element {
   return (
     <div class="halves">
       <section>
-        <h2>Runs of this id</h2>
+        <h2>Runs with this ID</h2>
         <ProblemNotice problem={earlier.problem} />
         {earlier.data === null ? <Loading /> : <RunLinks runs={earlier.data.runs} present={run.run} byNumber />}
       </section>
       <section>
-        <h2>Children</h2>
+        <h2>Child workflows</h2>
         <ProblemNotice problem={children.problem} />
         {children.data === null ? (
           <Loading />
         ) : children.data.runs.length === 0 ? (
-          <p class="muted">It has none.</p>
+          <p class="muted">No child workflows.</p>
         ) : (
           <RunLinks runs={children.data.runs} present={0} />
         )}
-        {(children.data?.nextPageToken ?? null) !== null && <a href={address(['runs'], { parent: run.workflow })}>All children</a>}
+        {(children.data?.nextPageToken ?? null) !== null && <a href={address(['runs'], { parent: run.workflow })}>All child workflows</a>}
       </section>
     </div>
   );

@@ -48,7 +48,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
         <span class="space" />
         <a href="#/batches">Batches</a>
         {list.runs !== null && list.runs.length > 0 && (
-          <Download path={['runs']} query={toParameters(filter, Date.now())} file="runs.csv" accept="text/csv" label="Save as a table (CSV)" />
+          <Download path={['runs']} query={toParameters(filter, Date.now())} file="runs.csv" accept="text/csv" label="Export CSV" />
         )}
         {mayAct && (
           <button type="button" onClick={() => setStarting(true)}>
@@ -59,7 +59,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
       <FilterBar filter={filter} onChange={change} />
       <ProblemNotice problem={list.problem} onRetry={list.reload} />
       {list.indexed !== null && (
-        <p class="notice">This node is still looking through its runs: {count(list.indexed)} so far, and the list lacks the others.</p>
+        <p class="notice">The list is incomplete while the search index is being built: {count(list.indexed)} runs so far.</p>
       )}
       {list.omitted !== null && (
         <p class="notice">
@@ -73,7 +73,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
       {list.runs === null ? (
         list.problem === null && <Loading lines={8} />
       ) : list.runs.length === 0 && !list.hasMore ? (
-        <Empty>{narrows(filter) ? 'No run matches.' : 'There is no run yet.'}</Empty>
+        <Empty>{narrows(filter) ? 'No run matches.' : 'No runs yet.'}</Empty>
       ) : (
         <RunTable
           runs={list.runs}
@@ -89,7 +89,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
       {list.runs !== null && list.hasMore && (
         <p class="more">
           <button type="button" disabled={list.busy} onClick={list.more}>
-            {list.busy ? 'Looking…' : 'Show more'}
+            {list.busy ? 'Searching…' : 'Show more'}
           </button>
           <span class="muted">{count(list.runs.length)} shown</span>
         </p>
@@ -124,7 +124,7 @@ function Errors({ failures, filter, onChoose }: { failures: RunList['failures'];
   return (
     <section class="errors" aria-label="Errors">
       {failures.slice(0, all ? undefined : SHOWN_ERRORS).map(({ failure, runs }) => (
-        <button type="button" key={failure} onClick={() => onChoose(failure)} title="Show these runs alone">
+        <button type="button" key={failure} onClick={() => onChoose(failure)} title="Show only these runs">
           <strong>{count(runs)}</strong> <Text value={briefError(failure)} max={200} />
         </button>
       ))}
@@ -174,9 +174,9 @@ function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOp
       )}
       {whole && !all && total !== null && total > newest.size && (
         <p class="notice">
-          All {count(newest.size)} on this page are chosen.{' '}
+          All {count(newest.size)} on this page are selected.{' '}
           <button type="button" class="small" onClick={() => onChoose('matching')}>
-            Choose all {count(total)} that match
+            Select all {count(total)} matching runs
           </button>
         </p>
       )}
@@ -186,23 +186,23 @@ function RunTable({ runs, filter, chosen, total, onChoose, onSort, onValue, onOp
             <th scope="col" class="pick">
               <input
                 type="checkbox"
-                aria-label="Choose all on this page"
+                aria-label="Select all on this page"
                 checked={whole}
                 onChange={event => onChoose(event.currentTarget.checked ? newest : new Map())}
               />
             </th>
             <th scope="col">Status</th>
-            <Sorted name="id" label="Id" sort={filter.sort} onSort={onSort} />
+            <Sorted name="id" label="ID" sort={filter.sort} onSort={onSort} />
             <Sorted name="type" label="Type" sort={filter.sort} onSort={onSort} />
             <Sorted name="started" label="Started" sort={filter.sort} onSort={onSort} />
-            <Sorted name="ended" label="Took" sort={filter.sort} onSort={onSort} title="by their ends" />
+            <Sorted name="ended" label="Duration" sort={filter.sort} onSort={onSort} title="by end time" />
             {names.map(name => (
               <th scope="col" class="found" key={name}>
                 <Text value={name} max={30} />
               </th>
             ))}
             <th scope="col" class="wide">
-              Now, or why it ended
+              Activity or error
             </th>
           </tr>
         </thead>
@@ -239,7 +239,7 @@ function RunRow({ run, names, chosen, onToggle, onValue, onOpen }: RowProps): JS
   return (
     <tr class={chosen ? 'chosen' : ''} onPointerEnter={reach} onFocusIn={reach}>
       <td class="pick">
-        <input type="checkbox" aria-label={'Choose ' + run.workflow} disabled={!isNewest(run)} checked={chosen} onChange={onToggle} />
+        <input type="checkbox" aria-label={'Select ' + run.workflow} disabled={!isNewest(run)} checked={chosen} onChange={onToggle} />
       </td>
       <td>
         <StatusBadge status={run.status} />
@@ -277,7 +277,7 @@ function ValueCell({ name, value, onValue }: { name: string; value: unknown; onV
   }
   return (
     <td class={'found' + (typeof value !== 'string' ? ' right' : '')} data-name={name}>
-      <button type="button" class="link" title={'Only those with this ' + name} onClick={() => onValue(conditionOf(name, value))}>
+      <button type="button" class="link" title={'Show only runs with this ' + name} onClick={() => onValue(conditionOf(name, value))}>
         <Text value={typeof value === 'string' ? value : JSON.stringify(value)} max={60} />
       </button>
     </td>

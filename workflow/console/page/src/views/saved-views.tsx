@@ -34,7 +34,7 @@ export function Views({ filter }: { filter: Filter }): JSX.Element | null {
             <button
               type="button"
               class="quiet"
-              aria-label={'Forget the view ' + view.name}
+              aria-label={'Delete the view ' + view.name}
               onClick={() => change({ views: views.filter(one => one !== view) })}
             >
               ✕

@@ -17,30 +17,30 @@ export type Change = 'pause' | 'resume' | 'trigger' | 'backfill' | 'delete';
 
 /** What happens at a due time if the run before is still open. */
 export const OVERLAPS: Record<Overlap, string> = {
-  SKIP: 'That time is skipped.',
-  ALLOW: 'Another run starts beside it.',
-  BUFFER_ONE: 'One run starts when it has ended.',
-  BUFFER_ALL: 'A run for each time starts when it has ended, one after the other.',
-  CANCEL_OTHER: 'It is cancelled, and the next one starts when it has ended.',
-  TERMINATE_OTHER: 'It is terminated, and the next one starts at once.',
+  SKIP: 'The new run is skipped.',
+  ALLOW: 'The new run starts concurrently.',
+  BUFFER_ONE: 'At most one run is buffered, and starts when the previous run finishes.',
+  BUFFER_ALL: 'All due runs are buffered, and start one after another.',
+  CANCEL_OTHER: 'The previous run is cancelled, and the new run starts when it has finished.',
+  TERMINATE_OTHER: 'The previous run is terminated, and the new run starts immediately.',
 };
 
 const CHANGES: Record<Change, { title: string; explained: string; confirm: string; done: string }> = {
   pause: {
     title: 'Pause',
-    explained: 'It starts nothing until it is resumed. Open runs go on.',
+    explained: 'The schedule starts no runs until it is resumed. Open runs continue.',
     confirm: 'Pause',
     done: 'The schedule is paused',
   },
-  resume: { title: 'Resume', explained: 'Times that have passed meanwhile are left out.', confirm: 'Resume', done: 'The schedule goes on' },
-  trigger: { title: 'Start a run now by', explained: 'In addition to its times.', confirm: 'Start a run', done: 'A run was started' },
+  resume: { title: 'Resume', explained: 'Runs that were due during the pause are skipped.', confirm: 'Resume', done: 'The schedule was resumed' },
+  trigger: { title: 'Trigger', explained: 'Starts one run now, in addition to the scheduled runs.', confirm: 'Start a run', done: 'A run was started' },
   backfill: {
     title: 'Backfill',
-    explained: 'Starts runs for due times of a range that have none.',
+    explained: 'Starts a run for each scheduled time in the range that has no run yet.',
     confirm: 'Start the runs',
     done: 'The runs were started',
   },
-  delete: { title: 'Delete', explained: 'Its open runs go on.', confirm: 'Delete it', done: 'The schedule is deleted' },
+  delete: { title: 'Delete', explained: 'Open runs of this schedule continue.', confirm: 'Delete the schedule', done: 'The schedule is deleted' },
 };
 
 /** Changes a schedule, or starts runs by it, unless somebody else has since it was shown. */
@@ -137,7 +137,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
     ...(byCron ? { cron: JSON.stringify(cron), zone: JSON.stringify(zone) } : { everyMs: String(everyMs) }),
   });
   const missing =
-    id === '' ? 'Give it an id' : type === '' ? 'Choose a type' : !byCron && !(everyMs >= 1_000) ? 'How often?' : input.problem;
+    id === '' ? 'Enter an ID' : type === '' ? 'Choose a type' : !byCron && !(everyMs >= 1_000) ? 'Enter an interval' : input.problem;
   return (
     <ActionDialog<Done>
       title={
@@ -145,11 +145,11 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
           'Create a schedule'
         ) : (
           <>
-            Change <Text value={id} max={60} />
+            Edit <Text value={id} max={60} />
           </>
         )
       }
-      confirm={schedule === undefined ? 'Create' : 'Change'}
+      confirm={schedule === undefined ? 'Create' : 'Save'}
       form={id + body}
       missing={missing}
       send={({ dryRun, key }: Try) => 
@@ -159,7 +159,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
         })
       }
       onDone={() => {
-        announce(schedule === undefined ? 'The schedule is there' : 'The schedule is changed');
+        announce(schedule === undefined ? 'The schedule was created' : 'The schedule was updated');
         onClose();
         go(address(['schedule', id]));
       }}
@@ -167,7 +167,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
     >
       {schedule === undefined && (
         <label class="field">
-          Id
+          ID
           <input type="text" value={id} maxLength={200} onInput={event => setId(event.currentTarget.value)} />
         </label>
       )}
@@ -189,7 +189,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
         </select>
       </label>
       <fieldset class="nested">
-        <legend>When</legend>
+        <legend>Timing</legend>
         <div class="parts">
           <label class="check">
             <input type="radio" name="timing" checked={byCron} onChange={() => setByCron(true)} /> By cron expression
@@ -200,7 +200,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
           {byCron ? (
             <>
               <label class="field">
-                Minute, hour, day of month, month, day of week
+                Cron expression (minute, hour, day of month, month, day of week)
                 <input type="text" value={cron} spellcheck={false} onInput={event => setCron(event.currentTarget.value)} />
               </label>
               <label class="field">
@@ -210,14 +210,14 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
             </>
           ) : (
             <label class="field">
-              Every so many minutes
+              Interval in minutes
               <input type="text" inputMode="decimal" value={minutes} onInput={event => setMinutes(event.currentTarget.value)} />
             </label>
           )}
         </div>
       </fieldset>
       <label class="field">
-        If the run before is still open
+        Overlap policy (if the previous run is still open)
         <select value={overlap} onChange={event => setOverlap(event.currentTarget.value as Overlap)}>
           {Object.entries(OVERLAPS).map(([name, text]) => (
             <option key={name} value={name}>

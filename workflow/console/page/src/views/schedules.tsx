@@ -43,7 +43,7 @@ export function Schedules(): JSX.Element {
       {list.data === null ? (
         list.problem === null && <Loading />
       ) : list.data.schedules.length === 0 ? (
-        <Empty>There is none. A schedule starts runs by a cron expression or at intervals.</Empty>
+        <Empty>No schedules. A schedule starts runs by a cron expression or at intervals.</Empty>
       ) : (
         <div class="scroll" tabIndex={0} role="region" aria-label="Schedules">
           <table class="list">
@@ -53,8 +53,8 @@ export function Schedules(): JSX.Element {
                   Schedule
                 </th>
                 <th scope="col">Next</th>
-                <th scope="col">When</th>
-                <th scope="col">Starts</th>
+                <th scope="col">Timing</th>
+                <th scope="col">Workflow type</th>
                 <th scope="col">Last</th>
                 <th scope="col" class="right">
                   Started
@@ -120,7 +120,7 @@ function NextHour({ schedules }: { schedules: ScheduleList['schedules'] }): JSX.
     ...(runs.data?.runs ?? []).map(one => ({
       at: one.activity?.until ?? one.activity?.nextAttemptAt ?? null,
       path: ['run', one.workflow],
-      what: HAPPENS[one.activity?.kind ?? ''] ?? 'waits no longer for ' + (one.activity?.name || one.activity?.kind),
+      what: HAPPENS[one.activity?.kind ?? ''] ?? 'times out waiting for ' + (one.activity?.name || one.activity?.kind),
     })),
   ].sort((a, b) => Date.parse(a.at ?? '') - Date.parse(b.at ?? ''));
   return (
@@ -146,7 +146,7 @@ function NextHour({ schedules }: { schedules: ScheduleList['schedules'] }): JSX.
   );
 }
 
-const HAPPENS: Record<string, string> = { timer: 'goes on after its pause', retry: 'tries its side effect again' };
+const HAPPENS: Record<string, string> = { timer: 'resumes after its timer', retry: 'retries its side effect' };
 
 type ScheduleDetail = Omit<Schedule, 'input'> & { input?: ValueText };
 
@@ -187,7 +187,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
         </h1>
         {schedule.paused && <span class="warn-text">paused</span>}
         {mayAct && (
-          <div class="actions" role="group" aria-label="What can be done">
+          <div class="actions" role="group" aria-label="Actions">
             <button type="button" onClick={() => act('trigger')}>
               Start a run now…
             </button>
@@ -195,7 +195,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
               {schedule.paused ? 'Resume…' : 'Pause…'}
             </button>
             <button type="button" onClick={() => setChanged(schedule)}>
-              Change…
+              Edit…
             </button>
             <button type="button" onClick={() => act('backfill')}>
               Backfill…
@@ -223,9 +223,9 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
       <ProblemNotice problem={loaded.problem} />
       <div class="halves">
         <section>
-          <h2>Next times</h2>
+          <h2>Upcoming runs</h2>
           {schedule.upcoming.length === 0 ? (
-            <p class="muted">{schedule.paused ? 'None while it is paused.' : 'There is none.'}</p>
+            <p class="muted">{schedule.paused ? 'None while the schedule is paused.' : 'No upcoming runs.'}</p>
           ) : (
             <ol class="plain times">
               {schedule.upcoming.map(at => (
@@ -247,10 +247,10 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
                 , due <Time at={schedule.lastAt} />
               </>
             ) : (
-              <span class="muted">It has started none yet.</span>
+              <span class="muted">No runs yet.</span>
             )}
           </p>
-          <h2>If the run before is still open</h2>
+          <h2>Overlap policy</h2>
           <p>{OVERLAPS[schedule.overlap]}</p>
           {schedule.input !== undefined && (
             <>

@@ -22,10 +22,10 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
       title="Start a run"
       confirm="Start"
       form={body}
-      missing={type === '' ? 'Choose a type' : id === '' ? 'Give it an id' : input.problem}
+      missing={type === '' ? 'Choose a type' : id === '' ? 'Enter an ID' : input.problem}
       send={({ dryRun, key }: Try) => send('POST', ['runs'], body, { query: { dryRun }, key })}
       onDone={() => {
-        announce('The run is there');
+        announce('The run was started');
         onClose();
         go(address(['run', id]));
       }}
@@ -49,7 +49,7 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
         </select>
       </label>
       <label class="field">
-        Id, any text of your own: the same id finds the same run
+        Workflow ID (any string; an ID in use returns the existing run)
         <input type="text" value={id} maxLength={256} onInput={event => setId(event.currentTarget.value)} />
       </label>
       <ValueEditor key={type} schema={schemaOf(type)} value={input} onChange={setInput} />

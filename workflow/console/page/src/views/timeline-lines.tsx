@@ -82,7 +82,7 @@ export function Lines({ rows, axis, origin, chosen, onChoose, onZoomBy }: Props)
         ref={scroller}
         role="listbox"
         tabIndex={0}
-        aria-label="Steps over time; up and down choose, + and - zoom, left and right move"
+        aria-label="Timeline; up and down select a step, + and - zoom, left and right pan"
         aria-activedescendant={at >= 0 ? 'step-' + chosen : undefined}
         onKeyDown={key}
         onWheel={wheel}
@@ -179,7 +179,7 @@ function Line({ row, top, axis, chosen, size, index, onChoose }: LineProps): JSX
         <Text value={labelOf(row)} max={80} />
         {row.attempts.length > 1 && <span class="muted"> ×{row.attempts.length}</span>}
         {place === null && <span class="muted"> {took}</span>}
-        {row.bar.state !== 'done' && <span class="unseen"> {row.bar.state === 'open' ? 'goes on' : 'failed'}</span>}
+        {row.bar.state !== 'done' && <span class="unseen"> {row.bar.state === 'open' ? 'in progress' : 'failed'}</span>}
       </span>
       <span class="track">
         {row.attempts.length > 1 && <span class="thread" style={inTrack(axis, row)} />}

@@ -83,7 +83,7 @@ export function TimelineView({
     }
   };
   if (rows.length === 0 && wanted === '') {
-    return <Empty>It has recorded nothing that takes time yet.</Empty>;
+    return <Empty>No steps have been recorded yet.</Empty>;
   }
   return (
     <div class="timeline" onKeyDown={key}>
@@ -102,14 +102,14 @@ export function TimelineView({
           <button type="button" aria-label="Zoom in" title="Zoom in (+)" onClick={() => zoomBy(ZOOM)}>
             +
           </button>
-          <button type="button" title="Show all of the time (0)" disabled={zoom === null} onClick={() => setZoom(null)}>
+          <button type="button" title="Reset zoom (0)" disabled={zoom === null} onClick={() => setZoom(null)}>
             All
           </button>
         </div>
         {gaps.length > 0 && (
           <label class="check">
             <input type="checkbox" checked={squeezed} onChange={event => setSqueezed(event.currentTarget.checked)} />
-            Squeeze times without work
+            Compress idle time
           </label>
         )}
         <span class="muted" role="status">
@@ -160,7 +160,7 @@ function Worst({ rows, chosen, onChoose }: { rows: Row[]; chosen: string | null;
           <tr>
             <th scope="col">Failed and slow first</th>
             <th scope="col" class="right">
-              Took
+              Duration
             </th>
           </tr>
         </thead>
@@ -196,5 +196,5 @@ function Why({ row }: { row: Row }): JSX.Element | null {
   if (failed > 0) {
     return <span class="warn-text"> after {counted(failed, 'failure')}</span>;
   }
-  return row.bar.state === 'open' ? <span class="muted"> goes on</span> : null;
+  return row.bar.state === 'open' ? <span class="muted"> in progress</span> : null;
 }

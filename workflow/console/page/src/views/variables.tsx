@@ -13,7 +13,7 @@ import { ShortValue, Value } from '../ui/value';
 export function Variables({ run, whole }: { run: RunDetail; whole: (name: string) => () => Promise<ValueText> }): JSX.Element {
   const [open, setOpen] = useState<string | null>(null);
   if (run.variables.length === 0) {
-    return <Empty>It has assigned no replicated variable.</Empty>;
+    return <Empty>This run has no replicated variables.</Empty>;
   }
   return (
     <ul class="plain variables">
@@ -48,7 +48,7 @@ function History({ run, name }: { run: RunDetail; name: string }): JSX.Element {
   }
   return (
     <table class="history">
-      <caption>What it was, newest first</caption>
+      <caption>Previous values, newest first</caption>
       <tbody>
         {loaded.data.changes.map(change => (
           <tr key={change.branch + change.position}>
