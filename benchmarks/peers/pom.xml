@@ -41,6 +41,12 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The launcher builds the peers with -Dmaven.main.skip, which is meant for all the other modules. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration><skipMain>false</skipMain></configuration>
+      </plugin>
+      <plugin>
         <!-- Each system brings versions that do not agree with each other; that is its own concern. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

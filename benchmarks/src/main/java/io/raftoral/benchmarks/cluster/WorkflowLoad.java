@@ -1,6 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowType;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 
 /** A cluster whose embedded client starts workflows, awaits their results, and starts others. */
 public final class WorkflowLoad implements AutoCloseable {
@@ -43,13 +45,13 @@ public final class WorkflowLoad implements AutoCloseable {
 
   /** Likewise, with workflows that take how many steps to make, each of which is one checkpoint. */
   public WorkflowLoad(int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, boolean keep) {
-    cluster =
-        EngineCluster.start(
-            nodes,
-            ELECTION_TIMEOUT,
-            directory,
-            List.of(type),
-            keep ? node -> {} : node -> node.retention(RETENTION));
+    this(nodes, directory, type, steps, keep ? node -> {} : node -> node.retention(RETENTION));
+  }
+
+  /** Starts the nodes, after applying {@code settings} to the builder of each. */
+  public WorkflowLoad(
+      int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, Consumer<NodeBuilder> settings) {
+    cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type), settings);
     this.type = type;
     this.steps = steps;
   }

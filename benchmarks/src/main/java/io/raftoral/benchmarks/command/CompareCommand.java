@@ -2,6 +2,7 @@ package io.raftoral.benchmarks.command;
 
 import io.raftoral.benchmarks.compare.Comparison;
 import io.raftoral.benchmarks.compare.ComparisonReport;
+import io.raftoral.benchmarks.compare.Contender;
 import io.raftoral.benchmarks.compare.Discipline;
 import io.raftoral.benchmarks.compare.Entrant;
 import io.raftoral.benchmarks.compare.ResultFile;
@@ -27,14 +28,16 @@ import picocli.CommandLine.Option;
     name = "compare",
     mixinStandardHelpOptions = true,
     description = {
-      "Put the same load on Raftoral and on other systems, each in a JVM of its own with the same flags, one after the other"
-          + " in several rounds.",
+      "Run the same load on Raftoral and on other systems, one after the other, each in its own JVM with the same"
+          + " flags. A system whose server is not installed is skipped, with instructions for installing it.",
       "",
-      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-driver, aeron, sofajraft, ratis, microraft."
-          + " Workflow steps: raftoral-assign, raftoral-effect,"
-          + " restate, dbos, temporal. Workflows put into a queue: raftoral-put, dbos-put; and let begin and end:"
-          + " raftoral-queue, dbos-queue. Steps that commit with a row of the application in PostgreSQL, once: raftoral-rows,"
-          + " dbos-rows. What this machine lacks is left out, and said.",
+      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-driver, aeron, sofajraft, ratis,"
+          + " microraft.",
+      "Workflow steps: raftoral-assign, raftoral-effect, restate, dbos, temporal (the in-memory test server),"
+          + " temporal-server.",
+      "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
+      "Transactional steps: raftoral-rows, dbos-rows.",
+      "Five-step workflows: raftoral-five, restate-five, dbos-five, temporal-five, temporal-five-workers.",
     },
     footer = {
       "",
@@ -60,13 +63,24 @@ final class CompareCommand implements Callable<Integer> {
       description = "Compare steps of workflows that each commit with a row of the application in PostgreSQL, and count the rows.")
   private boolean transactions;
 
+  @Option(names = "--five-steps", description = "Compare complete five-step workflows: throughput and latency.")
+  private boolean fiveSteps;
+
+  @Option(
+      names = "--temporal",
+      paramLabel = "FILE",
+      description = "The Temporal CLI, which contains the development server (default: temporal on the PATH).")
+  private @Nullable Path temporal;
+
   @Option(names = "--rounds", defaultValue = "3", description = "Trials of each (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
       names = "--outstanding",
       split = ",",
-      description = "Operations at a time (default: 1,16,256,1024; --workflows: 16,256; --transactions: 1,16,64).")
+      description =
+          "Concurrent operations (default: 1,16,256,1024; --workflows: 16,256; --transactions and --five-steps:"
+              + " 1,16,64).")
   private List<Integer> outstanding = List.of();
 
   @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a value (default: ${DEFAULT-VALUE}).")
@@ -106,6 +120,9 @@ final class CompareCommand implements Callable<Integer> {
     common.checked("--seconds", seconds, 1, 3_600);
     common.checked("--value-bytes", valueBytes, 16, 1 << 16);
     outstanding.forEach(each -> common.checked("--outstanding", each, 1, 32_768));
+    if (temporal != null && !(Files.isRegularFile(temporal) && Files.isExecutable(temporal))) {
+      throw common.usage("--temporal " + temporal + " is not an executable file");
+    }
     ResultFile.Content content =
         from == null ? new ResultFile.Content(measure(), Set.of(Machine.here().place())) : read(from);
     List<RoundResult> results = content.results();
@@ -129,13 +146,16 @@ final class CompareCommand implements Callable<Integer> {
     List<Entrant> entrants = entrants();
     Discipline discipline = entrants.getFirst().discipline();
     List<Integer> loads = outstanding.isEmpty() ? loads(discipline) : outstanding;
-    Comparison.Load load = new Comparison.Load(valueBytes, 100, prewarmSeconds, warmSeconds, seconds, loads);
+    Comparison.Load load = new Comparison.Load(valueBytes, prewarmSeconds, warmSeconds, seconds, loads);
     common.introduce(
         entrants.stream().map(each -> each.discipline().title()).distinct().collect(Collectors.joining(", ")) + " with values of " + valueBytes + " bytes, rounds: " + rounds + ", heap " + heap + " for each JVM"
             + (durable ? "" : ", NOTHING synced"));
     Path root = Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
     Reporter reporter = new Reporter(entrants.size());
-    new Comparison(new TrialProcess(root, heap), common.directory(), reporter).run(entrants, load, durable, rounds);
+    List<String> properties =
+        temporal == null ? List.of() : List.of("-D" + Contender.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
+    new Comparison(new TrialProcess(root, heap, properties), common.directory(), reporter)
+        .run(entrants, load, durable, rounds);
     return reporter.results;
   }
 
@@ -143,7 +163,7 @@ final class CompareCommand implements Callable<Integer> {
     return switch (discipline) {
       case ASSIGNMENTS -> List.of(1, 16, 256, 1024);
       case STEPS, PUTS, QUEUED -> List.of(16, 256);
-      case ROWS -> List.of(1, 16, 64);
+      case ROWS, FIVE_STEPS -> List.of(1, 16, 64);
     };
   }
 
@@ -151,16 +171,28 @@ final class CompareCommand implements Callable<Integer> {
     try {
       List<Entrant> named = only.stream().map(Entrant::named).toList();
       if (named.stream().anyMatch(each -> !each.discipline().goesWith(named.getFirst().discipline()))) {
-        throw common.usage("--only names systems that do different things: assignments, workflow steps, and steps with rows");
+        throw common.usage(
+            "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
+                + " five-step workflows");
       }
       if (workflows && transactions) {
         throw common.usage("--workflows and --transactions compare different things: give one of them");
       }
-      Discipline discipline = workflows ? Discipline.STEPS : transactions ? Discipline.ROWS : Discipline.ASSIGNMENTS;
+      if (fiveSteps && (workflows || transactions)) {
+        throw common.usage("--five-steps cannot be combined with --workflows or --transactions");
+      }
+      Discipline discipline = selectedDiscipline();
       return named.isEmpty() ? Entrant.ALL.stream().filter(each -> each.discipline().goesWith(discipline)).toList() : named;
     } catch (IllegalArgumentException e) {
       throw common.usage("--only: " + e.getMessage());
     }
+  }
+
+  private Discipline selectedDiscipline() {
+    if (fiveSteps) {
+      return Discipline.FIVE_STEPS;
+    }
+    return workflows ? Discipline.STEPS : transactions ? Discipline.ROWS : Discipline.ASSIGNMENTS;
   }
 
   private final class Reporter implements Comparison.Listener {

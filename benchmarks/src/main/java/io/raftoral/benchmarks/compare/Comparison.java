@@ -38,14 +38,15 @@ public final class Comparison {
 
   /** What all entrants of a comparison have in common. */
   public record Load(
-      int valueBytes, int steps, double prewarmSeconds, double warmSeconds, double seconds, List<Integer> outstanding) {
+      int valueBytes, double prewarmSeconds, double warmSeconds, double seconds, List<Integer> outstanding) {
     private TrialPlan plan(Entrant entrant, boolean durable, Path directory) {
       return new TrialPlan(
           entrant.variant(),
           durable && entrant.durable(),
           directory,
           valueBytes,
-          steps,
+          entrant.discipline().steps(),
+          entrant.discipline().countsSteps(),
           prewarmSeconds,
           warmSeconds,
           seconds,

@@ -33,7 +33,7 @@ public final class ComparisonReport {
   }
 
   private static void table(List<Summary> summaries, List<String> lines) {
-    TextTable table = new TextTable(7, "at a time", "                system", "per s", "         spread", "p50 ms", "p99 ms", "CPU us", "x ours");
+    TextTable table = new TextTable(7, "at a time", "                                system", "per s", "         spread", "p50 ms", "p99 ms", "CPU us", "x ours");
     lines.add(table.header());
     int load = -1;
     for (Summary each : summaries) {
@@ -97,7 +97,7 @@ public final class ComparisonReport {
     return switch (each.entrant().discipline()) {
       case ASSIGNMENTS -> each.entrant().durable();
       case STEPS, PUTS, QUEUED -> each.outstanding() == DRAWN_STEPS_LOAD;
-      case ROWS -> true;
+      case ROWS, FIVE_STEPS -> true;
     };
   }
 

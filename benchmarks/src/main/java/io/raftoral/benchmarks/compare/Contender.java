@@ -11,6 +11,15 @@ public interface Contender extends AutoCloseable {
   /** The variant of those whose workflows come from a queue, and end. */
   String THROUGH_QUEUE = "through-queue";
 
+  /** The variant whose steps are dispatched to workers through the server, instead of running next to the workflow. */
+  String WORKERS = "workers";
+
+  /** The number of steps that a worker may run concurrently, in every system. */
+  int WORKER_CONCURRENCY = 256;
+
+  /** The system property with the path of the {@code temporal} executable, if it is not to be taken from the path. */
+  String TEMPORAL_PROPERTY = "raftoral.bench.temporal";
+
   /** How many workflows that queue lets run at a time. */
   int QUEUE_LETS_RUN = 100;
 

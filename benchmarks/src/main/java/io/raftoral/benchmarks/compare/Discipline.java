@@ -11,7 +11,9 @@ public enum Discipline {
   /** Workflows that a queue lets begin, until they have ended. */
   QUEUED("Workflows that come from a queue and end/s", "workflows in it"),
   /** Steps of workflows, each of which commits with a row of the application in PostgreSQL. */
-  ROWS("Workflow steps with a row in PostgreSQL/s", "concurrent workflows");
+  ROWS("Workflow steps with a row in PostgreSQL/s", "concurrent workflows"),
+  /** Complete workflows of five steps, from the client's start request to its result. */
+  FIVE_STEPS("Five-step workflows/s", "concurrent workflows");
 
   private final String title;
   private final String load;
@@ -24,6 +26,16 @@ public enum Discipline {
   /** Its unit, as a heading. */
   public String title() {
     return title;
+  }
+
+  /** Returns the number of steps in each workflow, for the disciplines that run multi-step workflows. */
+  int steps() {
+    return this == FIVE_STEPS ? 5 : 100;
+  }
+
+  /** Returns whether throughput and CPU time are reported per step instead of per complete operation. */
+  boolean countsSteps() {
+    return this == STEPS || this == ROWS;
   }
 
   /** Whether both can be compared with one command, one after the other. */

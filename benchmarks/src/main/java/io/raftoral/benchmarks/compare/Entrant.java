@@ -19,6 +19,7 @@ public record Entrant(
   private static final String PEERS = "io.raftoral.benchmarks.peers.";
   private static final String OURS = RaftoralTrial.class.getName();
   private static final String SERVER = RaftServerTrial.class.getName();
+  private static final String TEMPORAL_SERVER = PEERS + "temporal.TemporalServerTrial";
 
   /** All systems that can be compared. */
   public static final List<Entrant> ALL =
@@ -45,6 +46,8 @@ public record Entrant(
           peer("dbos", "DBOS Transact", Discipline.STEPS, true, "DbosTrial", "1 PostgreSQL, synced"),
           peer("temporal", "Temporal test server", Discipline.STEPS, false, "TemporalTrial",
               "1 process, in memory; local activities"),
+          new Entrant("temporal-server", "Temporal dev server", Discipline.STEPS, "", true, TEMPORAL_SERVER,
+              "1 development server on SQLite, synced; local activities, which are persisted in batches"),
           new Entrant("raftoral-put", "Raftoral", Discipline.PUTS, Contender.INTO_QUEUE, true, OURS, "3 nodes, synced"),
           new Entrant("dbos-put", "DBOS Transact", Discipline.PUTS, Contender.INTO_QUEUE, true, PEERS + "dbos.DbosQueueTrial",
               "1 PostgreSQL, synced"),
@@ -55,7 +58,17 @@ public record Entrant(
           new Entrant("raftoral-rows", "Raftoral", Discipline.ROWS, "", true, PEERS + "transactions.TransactionsTrial",
               "3 nodes and 1 PostgreSQL, synced; Transactions.once"),
           new Entrant("dbos-rows", "DBOS Transact", Discipline.ROWS, "", true, PEERS + "dbos.DbosRowsTrial",
-              "1 PostgreSQL, synced; JdbcStepFactory.txStep"));
+              "1 PostgreSQL, synced; JdbcStepFactory.txStep"),
+          new Entrant("raftoral-five", "Raftoral, side effects", Discipline.FIVE_STEPS, RaftoralTrial.SERVICE_EFFECTS,
+              true, OURS, "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s"),
+          new Entrant("restate-five", "Restate", Discipline.FIVE_STEPS, "", true, PEERS + "restate.RestateTrial",
+              "1 node, synced; a service handler"),
+          new Entrant("dbos-five", "DBOS Transact", Discipline.FIVE_STEPS, "", true, PEERS + "dbos.DbosTrial",
+              "1 PostgreSQL, synced"),
+          new Entrant("temporal-five", "Temporal dev server, local activities", Discipline.FIVE_STEPS, "", true,
+              TEMPORAL_SERVER, "1 development server on SQLite, synced; the five results are persisted together"),
+          new Entrant("temporal-five-workers", "Temporal dev server, activities", Discipline.FIVE_STEPS,
+              Contender.WORKERS, true, TEMPORAL_SERVER, "1 development server on SQLite, synced; 1 worker"));
 
   private static Entrant peer(
       String name, String title, Discipline discipline, boolean durable, String mainClass, String kept) {

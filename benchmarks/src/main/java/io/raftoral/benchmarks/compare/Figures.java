@@ -9,7 +9,7 @@ import java.util.stream.DoubleStream;
  * What one measurement came to. Travels as a line of text from the JVM that measured.
  *
  * @param outstanding operations at a time
- * @param perSecond assignments or steps
+ * @param perSecond assignments, steps or workflows
  * @param p50Micros latency of whole operations, median
  * @param p99Micros latency of whole operations, 99th percentile
  * @param longestPauseMs without the end of any operation
@@ -29,8 +29,7 @@ public record Figures(
   /** Begins the lines that are meant for the parent; libraries print others. */
   private static final String MARK = "@figures ";
 
-  static Figures of(int outstanding, ClosedLoop.Outcome outcome) {
-    boolean stepped = outcome.steps() > 0;
+  static Figures of(int outstanding, ClosedLoop.Outcome outcome, boolean stepped) {
     return new Figures(
         outstanding,
         stepped ? outcome.stepsPerSecond() : outcome.perSecond(),

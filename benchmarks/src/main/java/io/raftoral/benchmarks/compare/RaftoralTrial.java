@@ -5,14 +5,21 @@ import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
 
 /** Raftoral as one of the contenders: three nodes and their client, as in all other benchmarks here. */
 final class RaftoralTrial {
   static final String ASSIGNMENTS = "assignments";
   static final String ASSIGN_STEPS = "assign-steps";
   static final String EFFECT_STEPS = "effect-steps";
+  static final String SERVICE_EFFECTS = "service-effects";
 
   private static final int NODES = 3;
+
+  /** Shorter than the default warm-up, so that the measurement includes the deletion of finished runs. */
+  private static final Duration RETENTION = Duration.ofSeconds(10);
 
   private RaftoralTrial() {}
 
@@ -27,6 +34,8 @@ final class RaftoralTrial {
               new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()), plan.directory()));
       case ASSIGN_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.ASSIGN));
       case EFFECT_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.EFFECT));
+      case SERVICE_EFFECTS -> new Working(
+          service(plan, new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT)));
       case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> new Queueing(
           new QueueLoad(NODES, plan.directory(), Contender.QUEUE_LETS_RUN, plan.valueBytes(), plan.variant().equals(Contender.THROUGH_QUEUE)));
       default -> throw new IllegalArgumentException("no variant is called " + plan.variant());
@@ -35,6 +44,12 @@ final class RaftoralTrial {
 
   private static WorkflowLoad workflows(TrialPlan plan, StepWorkflows.Kind kind) {
     return new WorkflowLoad(NODES, plan.directory(), kind, plan.steps(), plan.valueBytes(), true);
+  }
+
+  /** Starts a cluster that is configured like a production service. */
+  private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
+    return new WorkflowLoad(
+        NODES, plan.directory(), type, plan.steps(), node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
   }
 
   private record Assigning(MapCluster cluster) implements Contender {

@@ -1,5 +1,6 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.load.ClosedLoop;
 import java.io.PrintStream;
 
 /** The main method of every contender: starts it, measures it, prints the figures, and ends the JVM. */
@@ -34,7 +35,8 @@ public final class Trial {
       contender.run(Math.min(PREWARM_OUTSTANDING, most), plan.prewarmSeconds(), 0);
     }
     for (int each : plan.outstanding()) {
-      out.println(Figures.of(each, contender.run(each, plan.warmSeconds(), plan.seconds())).line());
+      ClosedLoop.Outcome outcome = contender.run(each, plan.warmSeconds(), plan.seconds());
+      out.println(Figures.of(each, outcome, plan.countsSteps()).line());
       out.flush();
     }
   }

@@ -12,6 +12,7 @@ import java.util.List;
  * @param directory an empty one, removed afterwards by its creator
  * @param valueBytes of each value
  * @param steps of each workflow; not used for assignments
+ * @param countsSteps whether throughput is reported per step instead of per complete operation
  * @param prewarmSeconds of load before everything, so that the JVM has compiled
  * @param warmSeconds of load before each measurement
  * @param seconds of each measurement
@@ -23,11 +24,12 @@ public record TrialPlan(
     Path directory,
     int valueBytes,
     int steps,
+    boolean countsSteps,
     double prewarmSeconds,
     double warmSeconds,
     double seconds,
     List<Integer> outstanding) {
-  private static final int FIELDS = 9;
+  private static final int FIELDS = 10;
 
   /** Copies {@code outstanding}. */
   public TrialPlan {
@@ -42,6 +44,7 @@ public record TrialPlan(
         directory.toString(),
         String.valueOf(valueBytes),
         String.valueOf(steps),
+        String.valueOf(countsSteps),
         String.valueOf(prewarmSeconds),
         String.valueOf(warmSeconds),
         String.valueOf(seconds),
@@ -61,9 +64,10 @@ public record TrialPlan(
         Path.of(arguments[2]),
         Integer.parseInt(arguments[3]),
         Integer.parseInt(arguments[4]),
-        Double.parseDouble(arguments[5]),
+        Boolean.parseBoolean(arguments[5]),
         Double.parseDouble(arguments[6]),
         Double.parseDouble(arguments[7]),
-        Arrays.stream(arguments[8].split(",", -1)).map(Integer::valueOf).toList());
+        Double.parseDouble(arguments[8]),
+        Arrays.stream(arguments[9].split(",", -1)).map(Integer::valueOf).toList());
   }
 }

@@ -33,16 +33,19 @@ public final class TrialProcess {
 
   private final Path root;
   private final String heap;
+  private final List<String> properties;
 
   /**
    * Starts trials.
    *
    * @param root of the repository, where the peers were built
    * @param heap of every JVM, from its start: {@code 4g}
+   * @param properties additional system properties of every JVM, each as {@code -Dname=value}
    */
-  public TrialProcess(Path root, String heap) {
+  public TrialProcess(Path root, String heap, List<String> properties) {
     this.root = root;
     this.heap = heap;
+    this.properties = List.copyOf(properties);
   }
 
   /**
@@ -56,6 +59,7 @@ public final class TrialProcess {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
     command.addAll(FLAGS);
+    command.addAll(properties);
     command.addAll(List.of("-cp", classPath(entrant), entrant.mainClass()));
     command.addAll(plan.arguments());
     Path errors = Files.createTempFile("raftoral-trial", ".log");

@@ -31,10 +31,16 @@ public final class ClosedLoop {
   /** How often steps are looked for while no operation may begin. */
   private static final long LOOK_MS = 5;
 
+  /**
+   * The size of the ring of start times, a power of two. An operation that is overtaken by this many others loses its
+   * start time and is recorded as too fast, so a small ring would cut off the tail of the latency distribution.
+   */
+  private static final int START_TIMES = 1 << 20;
+
   private final Target target;
   private final int outstanding;
   private final Semaphore slots;
-  private final long[] begunNanos;
+  private final long[] begunNanos = new long[START_TIMES];
   private final AtomicLong completed = new AtomicLong();
   private final AtomicLong refused = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -97,8 +103,6 @@ public final class ClosedLoop {
     this.outstanding = outstanding;
     this.target = target;
     slots = new Semaphore(outstanding);
-    // An operation that overtakes others may be far ahead of them; a slot is not given to a new one before it is free.
-    begunNanos = new long[Integer.highestOneBit(outstanding * 4 - 1) * 2];
   }
 
   /**

@@ -187,6 +187,21 @@ class BenchCommandTest {
   }
 
   @Test
+  void fiveStepWorkflowsAreMeasuredFromStartToResult() throws IOException {
+    int code =
+        bench("compare", "--only", "raftoral-five", "--rounds", "1", "--outstanding", "4", "--seconds", "2", "--warm",
+            "1", "--prewarm", "0", "--heap", "512m");
+    assertThat(code).as(err.toString()).isZero();
+    assertThat(figures())
+        .singleElement()
+        .satisfies(
+            each -> {
+              assertThat(each.path("system").asString()).isEqualTo("raftoral-five");
+              assertThat(each.path("p99Micros").asDouble()).isGreaterThanOrEqualTo(each.path("p50Micros").asDouble());
+            });
+  }
+
+  @Test
   void wrongUsageIsSaidAndNothingRuns() throws IOException {
     assertThat(bench()).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("checkpoints", "--outstanding", "0")).isEqualTo(CommandLine.ExitCode.USAGE);
@@ -195,10 +210,13 @@ class BenchCommandTest {
     assertThat(bench("compare", "--only", "abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare", "--workflows", "--transactions")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare", "--only", "dbos,dbos-rows")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare", "--five-steps", "--workflows")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare", "--temporal", temporary.toString())).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("failover", "--nodes", "2")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(err.toString())
         .contains("Say which benchmark", "--outstanding is from 1", "--state is heap or rocksdb",
             "--log: there is no log store \"paper\"; there are segments and rocksdb", "--nodes is from 3",
+            "--five-steps cannot be combined", "is not an executable file",
             "there is no \"abacus\"", "--workflows and --transactions compare different things", "--only names systems that do different things");
   }
 

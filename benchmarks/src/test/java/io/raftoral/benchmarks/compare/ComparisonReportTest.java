@@ -56,7 +56,7 @@ class ComparisonReportTest {
 
   @Test
   void plansAndFiguresSurviveTheWayToAnotherJvmAndBack() {
-    TrialPlan plan = new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, 10, 0.5, 5, List.of(1, 16));
+    TrialPlan plan = new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 0.5, 5, List.of(1, 16));
     assertThat(TrialPlan.parse(plan.arguments().toArray(String[]::new))).isEqualTo(plan);
 
     Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1);

@@ -37,6 +37,29 @@ class ClosedLoopTest {
   }
 
   @Test
+  void anOperationThatManyOthersOvertakeKeepsItsStartTime() throws InterruptedException {
+    long last = 10_000;
+    AtomicLong firstBegan = new AtomicLong();
+    AtomicLong firstTookAtLeast = new AtomicLong();
+    ClosedLoop.Outcome outcome =
+        new ClosedLoop(
+                2,
+                (number, loop) -> {
+                  if (number == 0) {
+                    firstBegan.set(System.nanoTime());
+                  } else if (number < last) {
+                    loop.completed(number);
+                  } else if (number == last) {
+                    firstTookAtLeast.set(System.nanoTime() - firstBegan.get());
+                    loop.completed(0);
+                  }
+                })
+            .leaving()
+            .run(0, 0.5);
+    assertThat(outcome.latencies().getMaxValue()).isGreaterThanOrEqualTo(firstTookAtLeast.get());
+  }
+
+  @Test
   void pausesAreBetweenStepsThoughNoOperationEnds() throws InterruptedException {
     AtomicLong steps = new AtomicLong();
     ClosedLoop.Outcome outcome = new ClosedLoop(1, (number, loop) -> {}).counting(steps::incrementAndGet).leaving().run(0, 0.05);

@@ -1,0 +1,97 @@
+package io.raftoral.benchmarks.peers.temporal;
+
+import io.raftoral.benchmarks.compare.Contender;
+import io.raftoral.benchmarks.compare.Trial;
+import io.raftoral.benchmarks.compare.TrialPlan;
+import io.raftoral.benchmarks.load.ClosedLoop;
+import io.temporal.client.WorkflowClient;
+import io.temporal.client.WorkflowOptions;
+import io.temporal.serviceclient.WorkflowServiceStubs;
+import io.temporal.serviceclient.WorkflowServiceStubsOptions;
+import io.temporal.worker.Worker;
+import io.temporal.worker.WorkerFactory;
+import io.temporal.worker.WorkerOptions;
+import java.io.IOException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The real Temporal server in its development configuration (one process on SQLite), with a worker in this JVM. A step
+ * is a local activity, or a regular activity in the variant {@link Contender#WORKERS}.
+ */
+public final class TemporalServerTrial implements Contender {
+  private static final String QUEUE = "bench";
+
+  /** The default is 5 for each kind of task, which could limit throughput before the server does. */
+  private static final int POLLERS = 16;
+
+  private final int steps;
+  private final DevServer server;
+  private final WorkflowServiceStubs service;
+  private final WorkflowClient client;
+  private final WorkerFactory workers;
+  private final LongAdder done = new LongAdder();
+  private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
+  private long runs;
+
+  private TemporalServerTrial(TrialPlan plan) throws IOException, UnavailableException {
+    steps = plan.steps();
+    server = new DevServer(plan.directory(), plan.durable());
+    service =
+        WorkflowServiceStubs.newServiceStubs(
+            WorkflowServiceStubsOptions.newBuilder().setTarget(server.address()).build());
+    client = WorkflowClient.newInstance(service);
+    workers = WorkerFactory.newInstance(client);
+    Worker worker =
+        workers.newWorker(
+            QUEUE,
+            WorkerOptions.newBuilder()
+                .setMaxConcurrentWorkflowTaskPollers(POLLERS)
+                .setMaxConcurrentActivityTaskPollers(POLLERS)
+                .setMaxConcurrentWorkflowTaskExecutionSize(WORKER_CONCURRENCY)
+                .setMaxConcurrentActivityExecutionSize(WORKER_CONCURRENCY)
+                .setMaxConcurrentLocalActivityExecutionSize(WORKER_CONCURRENCY)
+                .build());
+    worker.registerWorkflowImplementationTypes(
+        plan.variant().equals(WORKERS) ? ActivitiesWorkflow.class : StepsWorkflow.class);
+    String value = "x".repeat(plan.valueBytes() - 2);
+    worker.registerActivitiesImplementations(
+        (Step)
+            () -> {
+              done.increment();
+              return value;
+            });
+    workers.start();
+  }
+
+  public static void main(String[] arguments) {
+    Trial.main(arguments, TemporalServerTrial::new);
+  }
+
+  @Override
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    return new ClosedLoop(outstanding, this::start).counting(done::sum).run(warmSeconds, seconds);
+  }
+
+  private void start(long number, ClosedLoop loop) {
+    WorkflowOptions options = WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId("run-" + runs++).build();
+    callers.execute(
+        () -> {
+          try {
+            client.newWorkflowStub(Steps.class, options).run(steps);
+            loop.completed(number);
+          } catch (RuntimeException e) {
+            loop.failed(e);
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    callers.shutdownNow();
+    workers.shutdownNow();
+    service.shutdownNow();
+    server.close();
+  }
+}
