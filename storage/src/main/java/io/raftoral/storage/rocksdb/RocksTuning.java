@@ -114,7 +114,9 @@ final class RocksTuning implements AutoCloseable {
             .setLevel0FileNumCompactionTrigger(LOG_TABLES_BEFORE_MERGE)
             .setLevel0SlowdownWritesTrigger(4 * LOG_TABLES_BEFORE_MERGE)
             .setLevel0StopWritesTrigger(8 * LOG_TABLES_BEFORE_MERGE)
-            .setCompressionPerLevel(compression()));
+            // The flush writes each entry a second time, and competes for the disk with the log's syncs. Entries are
+            // mostly JSON, and LZ4 quickly gives up on blocks that it cannot compress.
+            .setCompressionType(CompressionType.LZ4_COMPRESSION));
     tuning.family(Family.META, tuning.small(table));
     return tuning;
   }

@@ -9,6 +9,7 @@ import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.storage.Answer;
+import io.raftoral.raft.message.Entry;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogFormat;
@@ -104,6 +105,16 @@ class LogBackendsTest {
       assertThat(left).as("what 0.1.0 looks for before it reads the stamp").containsExactly(
           temporary.resolve("log.wal/segments"));
     }
+  }
+
+  @Test
+  void flushedEntriesAreCompressed() {
+    write(LogLayout.ROCKSDB, 1, 1, 5_000);
+    long payloadBytes = entries(1, 1, 5_000).stream().mapToLong(Entry::sizeBytes).sum();
+    try (RocksTable flushed = RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS), RocksTable.Mode.EXISTING)) {
+      assertThat(flushed.sizeBytes(Family.LOG)).isBetween(1L, payloadBytes / 2);
+    }
+    assertHolds(LogLayout.ROCKSDB, 1, 5_000);
   }
 
   /** After a failed sync, Linux may show the next process what is not on the disk, and sync it without an error. */

@@ -58,6 +58,7 @@ final class PropertyMapping {
             .maxConcurrentRequests(properties.limits().concurrentRequests())
             .maxClients(properties.limits().clients())
             .logBytes(properties.logSize().toBytes())
+            .logStore(properties.logStore())
             .owners(properties.owners())
             .label(properties.labels().toArray(String[]::new));
     String listen = properties.listen();

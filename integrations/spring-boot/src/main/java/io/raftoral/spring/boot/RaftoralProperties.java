@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
@@ -42,6 +43,7 @@ import org.springframework.util.unit.DataSize;
  * @param queues in which workflows wait, by name, each with running, running-per-key, rate, period, burst, waiting, kept-for and long-sleep; what an operator has changed since stays until these say something new
  * @param safeMode whether the node starts without executing workflow code, so that runs which kill it can be terminated
  * @param retentionRules retention periods of some finished runs, each with a period and a workflow type, a final status or both
+ * @param logStore where the Raft log is stored: segments or rocksdb; a restart with the other value migrates the log
  */
 @ConfigurationProperties("raftoral")
 public record RaftoralProperties(
@@ -70,7 +72,8 @@ public record RaftoralProperties(
     @Nullable Path encryptionKeys,
     @DefaultValue Map<String, Queue> queues,
     @DefaultValue("false") boolean safeMode,
-    @DefaultValue List<RetentionRule> retentionRules) {
+    @DefaultValue List<RetentionRule> retentionRules,
+    @DefaultValue("segments") LogStoreType logStore) {
 
   /** What the properties say. */
   @ConstructorBinding
@@ -103,7 +106,7 @@ public record RaftoralProperties(
         shutdown, workflows, limits, logSize, retention, health, Owners.LEADER, List.of(), null, Map.of());
   }
 
-  /** Creates properties without safe mode and retention rules. */
+  /** Creates properties with the default log store, and without safe mode and retention rules. */
   public RaftoralProperties(
       boolean enabled,
       Mode mode,
@@ -131,7 +134,8 @@ public record RaftoralProperties(
       Map<String, Queue> queues) {
     this(
         enabled, mode, cluster, node, peers, join, listen, advertise, console, dataDir, ssl, insecure, electionTimeout, client,
-        shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false, List.of());
+        shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false, List.of(),
+        LogStoreType.SEGMENTS);
   }
 
   /**

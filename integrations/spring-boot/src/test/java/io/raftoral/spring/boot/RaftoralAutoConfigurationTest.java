@@ -91,6 +91,25 @@ class RaftoralAutoConfigurationTest {
   }
 
   @Test
+  void theLogStorePropertySelectsRocksDb() {
+    // Only the RocksDB log store keeps this file.
+    Path marker = directory.resolve("log.newest");
+    application()
+        .withPropertyValues("raftoral.log-store=rocksdb")
+        .run(
+            context -> {
+              // A linearizable read needs a leader, which has synced its log.
+              context.getBean(RaftoralClient.class).queues().list();
+              assertThat(marker).exists();
+            });
+    application().run(context -> assertThat(context).hasNotFailed());
+    assertThat(marker).doesNotExist();
+    application()
+        .withPropertyValues("raftoral.log-store=paper")
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("raftoral.log-store"));
+  }
+
+  @Test
   void everyNodeActsIfThePropertySaysSo() {
     application()
         .withPropertyValues("raftoral.owners=every-node", "raftoral.labels=gpu,eu")
