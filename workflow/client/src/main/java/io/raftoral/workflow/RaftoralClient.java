@@ -483,6 +483,16 @@ public interface RaftoralClient extends AutoCloseable {
     throw new UnsupportedOperationException("this client knows no queues");
   }
 
+  /** Returns a builder for a worker that executes tasks through this client. Close the worker before the client. */
+  default Worker.Builder worker() {
+    throw new UnsupportedOperationException("this client cannot run a worker");
+  }
+
+  /** Returns the API for inspecting tasks and workers, and for leasing tasks as JSON. */
+  default Tasks tasks() {
+    throw new UnsupportedOperationException("this client does not support tasks");
+  }
+
   /**
    * Writes an online backup of the cluster that contains everything acknowledged before the call. The nodes keep
    * running. Use {@link NodeBuilder#restore} to create a new cluster from it.

@@ -88,6 +88,11 @@ public final class Workflow {
     return context().now();
   }
 
+  /** Defines a side effect whose body runs on a worker; see {@link WorkflowContext#task}. */
+  public static <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(TaskType<I, O> type, I input) {
+    return context().task(type, input);
+  }
+
   /** Returns a random UUID that is the same on every replica. */
   public static UUID randomUuid() {
     return context().randomUuid();

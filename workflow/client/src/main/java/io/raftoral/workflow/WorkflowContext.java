@@ -79,6 +79,16 @@ public interface WorkflowContext {
     throw unsupported(type);
   }
 
+  /**
+   * Defines a task: a side effect whose body runs on a {@link Worker}. {@link Effect#call()} then executes it. While no
+   * worker is available, the call waits without using an attempt, and its timeouts do not run.
+   *
+   * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry policy.
+   */
+  default <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(TaskType<I, O> type, I input) {
+    throw new UnsupportedOperationException("this context cannot run " + type);
+  }
+
   private static UnsupportedOperationException unsupported(TypeRef<?> type) {
     return new UnsupportedOperationException("this context knows classes alone, and not " + type);
   }

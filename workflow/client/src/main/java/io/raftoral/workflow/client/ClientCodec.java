@@ -166,6 +166,7 @@ public final class ClientCodec {
       case Request.AskMembers members -> out.setAskMembers(ClientProto.AskMembers.newBuilder().setNewest(members.newest()));
       case Request.AskCluster cluster -> out.setAskCluster(ClientProto.AskCluster.newBuilder().setBrief(cluster.brief()));
       case Request.AskNode node -> out.setAskNode(ClientProto.AskNode.newBuilder().setBrief(node.brief()));
+      case Request.OfWorker task -> out.setTask(TaskCodec.encode(task));
       case Request.AskTypes ignored -> out.setAskTypes(ClientProto.AskTypes.getDefaultInstance());
       case Request.Search search -> out.setSearch(RunCodec.encode(search.search()));
       case Request.AskStatistics ask -> out.setAskStatistics(ClientProto.AskStatistics.newBuilder().setSeconds(ask.seconds()));
@@ -321,6 +322,7 @@ public final class ClientCodec {
           case ASK_MEMBERS -> new Request.AskMembers(in.getAskMembers().getNewest());
           case ASK_CLUSTER -> new Request.AskCluster(in.getAskCluster().getBrief());
           case ASK_NODE -> new Request.AskNode(in.getAskNode().getBrief());
+          case TASK -> TaskCodec.decode(in.getTask());
           case ASK_TYPES -> new Request.AskTypes();
           case SEARCH -> new Request.Search(RunCodec.decode(in.getSearch()));
           case ASK_STATISTICS -> new Request.AskStatistics(ClusterCodec.seconds(in.getAskStatistics()));
@@ -376,6 +378,8 @@ public final class ClientCodec {
       case Answer.Members members -> out.setMembers(ClusterCodec.encode(members));
       case Answer.Cluster cluster -> out.setCluster(ClusterCodec.encode(cluster.status()));
       case Answer.Node node -> out.setNode(ClusterCodec.encode(node.status()));
+      case Answer.TaskBatch batch -> out.setTaskBatch(TaskCodec.encode(batch));
+      case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open.status()));
       case Answer.Types types -> out.setTypes(ClusterCodec.encode(types.types()));
       case Answer.Matches matches -> out.setMatches(RunCodec.encode(matches));
       case Answer.Statistics statistics -> out.setStatistics(ClusterCodec.encode(statistics.statistics()));
@@ -422,6 +426,8 @@ public final class ClientCodec {
           case MEMBERS -> ClusterCodec.decode(in.getMembers());
           case CLUSTER -> new Answer.Cluster(ClusterCodec.decode(in.getCluster()));
           case NODE -> new Answer.Node(ClusterCodec.decode(in.getNode()));
+          case TASK_BATCH -> TaskCodec.decode(in.getTaskBatch());
+          case TASK_STATUS -> new Answer.OpenTasks(TaskCodec.decode(in.getTaskStatus()));
           case TYPES -> new Answer.Types(ClusterCodec.decode(in.getTypes()));
           case MATCHES -> RunCodec.decode(in.getMatches());
           case STATISTICS -> new Answer.Statistics(ClusterCodec.decode(in.getStatistics()));

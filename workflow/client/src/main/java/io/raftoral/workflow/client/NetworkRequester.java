@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -62,6 +64,8 @@ final class NetworkRequester implements Requester {
   /** Connections by address, opened when first needed. */
   private final Map<HostPort, RequestChannel> channels = new ConcurrentHashMap<>();
 
+  private final NodeRoutes routes;
+
   /** Counted down once, by {@link #close()}. */
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -71,6 +75,7 @@ final class NetworkRequester implements Requester {
   NetworkRequester(List<HostPort> addresses, Function<HostPort, RequestChannel> connector) {
     this.addresses = List.copyOf(addresses);
     this.connector = connector;
+    routes = new NodeRoutes(this.addresses);
     // Clients that are started together should not all talk to the first node of the list.
     preferred = addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
   }
@@ -78,6 +83,32 @@ final class NetworkRequester implements Requester {
   @Override
   public Answer ask(Request request, Deadline deadline) {
     return new Attempts(request, deadline).run();
+  }
+
+  @Override
+  public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+    HostPort target = routes.choose(address);
+    CompletableFuture<byte[]> reply;
+    try {
+      reply = channel(target).request(ClientCodec.encode(new ClientCodec.Call(request, false)), Duration.ofMillis(timeoutMs));
+    } catch (TransportException forbidden) {
+      reply = CompletableFuture.failedFuture(forbidden);
+    }
+    return reply
+        .whenComplete((bytes, failure) -> routes.onResponse(address, target, failure == null))
+        .thenApply(
+            bytes -> {
+              try {
+                return ClientCodec.decodeReply(bytes).answer();
+              } catch (InvalidProtocolBufferException unreadable) {
+                throw new CompletionException(unreadable);
+              }
+            });
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed.getCount() == 0;
   }
 
   @Override

@@ -27,10 +27,12 @@ import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.StartSignal;
+import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.ValueCodec;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -43,6 +45,7 @@ import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
+import io.raftoral.workflow.worker.WorkerBuilder;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -83,6 +86,7 @@ public final class ProtocolClient implements RaftoralClient {
   private final List<ClientInterceptor> interceptors;
 
   private final WaitDiagnosis waitDiagnosis;
+  private final Tasks tasks;
 
   /**
    * A client that asks {@code requester}, which it closes in the end; the first interceptor is the outermost.
@@ -119,6 +123,7 @@ public final class ProtocolClient implements RaftoralClient {
     this.by = by;
     this.interceptors = interceptors;
     waitDiagnosis = new WaitDiagnosis(requester);
+    tasks = new ProtocolTasks(requester(), envelopes(), timeout);
   }
 
   @Override
@@ -490,6 +495,20 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public Queues queues() {
     return new ProtocolQueues(this::ask);
+  }
+
+  @Override
+  public Worker.Builder worker() {
+    return new WorkerBuilder(requester()::newWorkerRuntime, envelopes());
+  }
+
+  @Override
+  public Tasks tasks() {
+    return tasks;
+  }
+
+  private Envelopes envelopes() {
+    return requester instanceof SealingRequester sealing ? sealing.envelopes() : Envelopes.NONE;
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -66,10 +67,19 @@ public final class RemoteClient implements ClientProvider {
   private record NodeRequester(Supplier<RaftoralNode> node) implements Requester {
     @Override
     public Answer ask(Request request, Deadline deadline) {
+      return current().ask(request, deadline);
+    }
+
+    @Override
+    public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+      return current().askNode(address, request, timeoutMs);
+    }
+
+    private Requester current() {
       if (!(node.get().client() instanceof ProtocolClient client)) {
         throw new UnsupportedOperationException("only nodes that Raftoral has started can be asked");
       }
-      return client.requester().ask(request, deadline);
+      return client.requester();
     }
 
     /** The node lives on without its client. */

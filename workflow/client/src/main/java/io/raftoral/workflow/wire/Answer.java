@@ -21,6 +21,8 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -28,6 +30,8 @@ import io.raftoral.workflow.WorkflowFailedException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** What a node answers. */
@@ -240,7 +244,28 @@ public sealed interface Answer {
    * @param founders numbers of the nodes that have founded the cluster, by name
    * @param origin the backup that the cluster was restored from, empty if none
    */
-  record Members(Roster roster, Map<String, Long> founders, String origin) implements Answer {}
+  record Members(Roster roster, Map<String, Long> founders, String origin) implements Answer {
+    /** Returns the members' addresses by name. An address is empty if the responding node's roster lacks it. */
+    public SortedMap<String, String> addresses() {
+      SortedMap<String, String> addresses = new TreeMap<>();
+      roster.members().forEach(member -> addresses.put(member.name(), member.address()));
+      if (addresses.isEmpty()) {
+        founders.keySet().forEach(name -> addresses.put(name, ""));
+      }
+      return addresses;
+    }
+  }
+
+  /**
+   * Answers {@link Request.ExchangeTasks}.
+   *
+   * @param rejections the reports that were not accepted, by execution ID
+   * @param more whether further tasks with the worker's names are waiting
+   */
+  record TaskBatch(List<TaskExecution> executions, Map<String, Tasks.Receipt> rejections, boolean more) implements Answer {}
+
+  /** Answers {@link Request.AskTasks}. */
+  record OpenTasks(TaskStatus status) implements Answer {}
 
   /**
    * Answers {@link Request.AskPermit}: the process may act for a while from when it asked.

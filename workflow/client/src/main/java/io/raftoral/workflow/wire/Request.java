@@ -155,6 +155,33 @@ public sealed interface Request {
     }
   }
 
+  /** A request of the worker protocol. */
+  sealed interface OfWorker extends Request {
+    /** The name of the node whose tasks are meant. Any other node forwards the request to it. */
+    String node();
+  }
+
+  /**
+   * A long poll that assigns nothing. The response is {@link Answer.Accepted} as soon as tasks with one of the names
+   * are waiting, or {@link Answer.StillRunning} at the timeout.
+   */
+  record AwaitTasks(String node, String worker, List<String> names) implements OfWorker {}
+
+  /**
+   * Delivers heartbeats and results, and takes tasks. The response is an {@link Answer.TaskBatch}.
+   *
+   * @param worker may be empty if nothing is taken
+   * @param takeId empty to take nothing; a repeated ID returns the same executions
+   * @param max how many tasks to take at most
+   * @param leaseMs the lease of the tasks that are taken
+   */
+  record ExchangeTasks(
+      String node, String worker, List<String> names, List<TaskReport> reports, String takeId, int max, long leaseMs)
+      implements OfWorker {}
+
+  /** Asks for a node's open tasks and connected workers. */
+  record AskTasks(String node) implements OfWorker {}
+
   /** What a process that acts for workflows wants of the leader. */
   sealed interface OfOwner extends Request {
     /** Who asks. */

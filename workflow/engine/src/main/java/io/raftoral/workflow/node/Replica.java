@@ -59,6 +59,11 @@ interface Replica {
   /** Serves a request from an owner on another node. */
   CompletableFuture<Answer> serve(Request.OfOwner request);
 
+  /** Serves a worker's request about this node's tasks. Does not block. Cancelling the future ends a long poll. */
+  default CompletableFuture<Answer> serve(Request.OfWorker request) {
+    return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.UNAVAILABLE, request.node() + " has no tasks"));
+  }
+
   /** Rejects a request whose JSON has fields that its type does not declare. Reads the disk. */
   void checkFields(Request request);
 

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.node;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.RequestHandler;
 import io.raftoral.transport.tls.CertificateIdentity;
@@ -55,6 +56,12 @@ final class RequestServer implements RequestHandler {
   /** How many control requests of members may be in flight. Each member has only a few at a time. */
   private static final int MAX_CONTROL_REQUESTS = 1_024;
 
+  /**
+   * How many long polls of workers may be in flight, and how many of their other requests. They have limits of their
+   * own, so that a flood of starts cannot make leases expire.
+   */
+  private static final int MAX_WORKER_REQUESTS = 4_096;
+
   /** The timeout of a command that this node itself sends to the leader. The caller retries after it. */
   private static final Duration LEADER_COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
@@ -75,6 +82,8 @@ final class RequestServer implements RequestHandler {
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicInteger controlRequests = new AtomicInteger();
+  private final AtomicInteger workerPolls = new AtomicInteger();
+  private final AtomicInteger workerRequests = new AtomicInteger();
 
   /** Generates the keys of {@link #pending}. */
   private final AtomicLong requestSequence = new AtomicLong();
@@ -177,7 +186,9 @@ final class RequestServer implements RequestHandler {
       case Request.TakeBackup _ -> "backup";
       case Request.AskSchedules _, Request.CreateSchedule _, Request.ChangeSchedule _ -> "schedules";
       case Request.AskQueues _, Request.PutQueue _, Request.ChangeQueue _ -> "queues";
-      case Request.AskCluster _, Request.AskNode _ -> "status";
+      case Request.AskCluster _, Request.AskNode _, Request.AskTasks _ -> "status";
+      case Request.AwaitTasks _ -> "task_poll";
+      case Request.ExchangeTasks _ -> "tasks";
       // Administrative requests and requests from other nodes.
       default -> "other";
     };
@@ -202,8 +213,10 @@ final class RequestServer implements RequestHandler {
   private CompletableFuture<Answer> admit(Request request, boolean forwarded, Deadline deadline) {
     boolean waiting = request instanceof Request.AwaitEnd || request instanceof Request.AwaitUpdate;
     boolean control = Members.isControl(request);
-    AtomicInteger count = control ? controlRequests : waiting ? waits : requests;
-    int limit = control ? MAX_CONTROL_REQUESTS : waiting ? maxWaits : maxRequests;
+    boolean worker = request instanceof Request.OfWorker;
+    AtomicInteger ofWorkers = request instanceof Request.AwaitTasks ? workerPolls : workerRequests;
+    AtomicInteger count = control ? controlRequests : worker ? ofWorkers : waiting ? waits : requests;
+    int limit = control ? MAX_CONTROL_REQUESTS : worker ? MAX_WORKER_REQUESTS : waiting ? maxWaits : maxRequests;
     if (count.incrementAndGet() > limit) {
       count.decrementAndGet();
       return CompletableFuture.completedFuture(
@@ -274,7 +287,29 @@ final class RequestServer implements RequestHandler {
               replica.serve(owner),
               call.answer()::complete,
               failure -> call.answer().complete(RequestThreads.refusal(failure)));
+      case Request.OfWorker worker -> serveWorker(worker, call);
       default -> reads.serve(call);
+    }
+  }
+
+  /** Serves a worker's request, or forwards it to the node that it names. */
+  private void serveWorker(Request.OfWorker request, PendingRequest call) {
+    Answer unavailable = new Answer.Refused(Refusal.UNAVAILABLE, members.self().name() + " got no response from " + request.node());
+    CompletableFuture<Answer> served = null;
+    for (ClusterMember member : members.all()) {
+      if (member.name().equals(request.node()) && (members.isSelf(member) || !call.forwarded())) {
+        served = members.isSelf(member) ? replica.serve(request) : members.request(member.id(), request, call.deadline().leftMs());
+      }
+    }
+    if (served == null) {
+      call.answer().complete(new Answer.Refused(Refusal.UNAVAILABLE, members.self().name() + " cannot forward to " + request.node()));
+      return;
+    }
+    CompletableFuture<Answer> response = served;
+    Futures.whenDone(response, call.answer()::complete, _ -> call.answer().complete(unavailable));
+    if (request instanceof Request.AwaitTasks && !response.isDone()) {
+      Futures.whenEnded(call.answer(), () -> response.cancel(false));
+      threads.completeAtDeadline(call.deadline(), call.answer(), Answer.StillRunning::new);
     }
   }
 
@@ -304,6 +339,16 @@ final class RequestServer implements RequestHandler {
       @Override
       public Answer ask(Request request, Deadline deadline) {
         return requestInProcess(request, deadline);
+      }
+
+      @Override
+      public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+        return serve(request, false, Deadline.afterMs(timeoutMs));
+      }
+
+      @Override
+      public boolean isClosed() {
+        return stopReason != null;
       }
 
       @Override
@@ -381,6 +426,7 @@ final class RequestServer implements RequestHandler {
       case Request.AskStatistics _ -> "the counts of runs";
       case Request.AskSchedules _ -> "the schedules";
       case Request.AskQueues _ -> "the queues";
+      case Request.OfWorker worker -> "the tasks of " + worker.node();
       case Request.AskCluster _, Request.AskNode _, Request.AskMembers _ -> "the status";
       case Request.OfOwner owner -> "owner " + owner.holder() + "'s request";
     };

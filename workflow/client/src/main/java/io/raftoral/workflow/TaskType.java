@@ -1,0 +1,77 @@
+package io.raftoral.workflow;
+
+import java.lang.reflect.Type;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines a task: a side effect whose body runs on a {@link Worker} instead of a node. Workflows call it with
+ * {@link WorkflowContext#task}, and workers implement it with {@link Worker.Builder#handle}. Both sides match it by
+ * name, and exchange its input and result as JSON. Instances are immutable.
+ *
+ * @param <I> the input type
+ * @param <O> the result type, or {@code Void} if there is no result
+ */
+public final class TaskType<I extends @Nullable Object, O extends @Nullable Object> {
+  private final String name;
+  private final Type inputType;
+  private final Type resultType;
+  private final @Nullable RetryPolicy retry;
+
+  private TaskType(String name, Type inputType, Type resultType, @Nullable RetryPolicy retry) {
+    this.name = Names.check("task", name);
+    this.inputType = inputType;
+    this.resultType = resultType;
+    this.retry = retry;
+  }
+
+  /**
+   * Defines a task.
+   *
+   * @param name 1 to 128 ASCII letters, digits, dots, underscores and dashes
+   * @throws ConfigurationException if the name is invalid
+   */
+  public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
+      String name, Class<I> input, Class<O> result) {
+    return new TaskType<>(name, input, result, null);
+  }
+
+  /** Defines a task with generic types, such as {@code List<Item>}. */
+  public static <I extends @Nullable Object, O extends @Nullable Object> TaskType<I, O> of(
+      String name, TypeRef<I> input, TypeRef<O> result) {
+    return new TaskType<>(name, input.type(), result.type(), null);
+  }
+
+  /**
+   * Returns a copy with a default retry policy. Losing a worker is routine and fails the attempt, so every call needs a
+   * policy, from here or from {@link Effect#withRetry}. It may be {@link RetryPolicy#NONE}.
+   */
+  public TaskType<I, O> withRetry(RetryPolicy policy) {
+    return new TaskType<>(name, inputType, resultType, policy);
+  }
+
+  /** Returns the task's name, which is also the name of the side effect in the journal. */
+  public String name() {
+    return name;
+  }
+
+  /** Returns the input type, including type arguments. */
+  public Type inputType() {
+    return inputType;
+  }
+
+  /** Returns the result type, including type arguments. */
+  public Type resultType() {
+    return resultType;
+  }
+
+  /** Returns the default retry policy, if one is set. */
+  public Optional<RetryPolicy> retry() {
+    return Optional.ofNullable(retry);
+  }
+
+  @Override
+  public String toString() {
+    return "task " + name;
+  }
+}

@@ -1,0 +1,304 @@
+package io.raftoral.workflow.client;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EffectCounts;
+import io.raftoral.workflow.EffectProgress;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.Names;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SealedResults;
+import io.raftoral.workflow.wire.TaskExecution;
+import io.raftoral.workflow.wire.TaskProtocol;
+import io.raftoral.workflow.wire.TaskReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link Tasks} on the worker protocol. */
+final class ProtocolTasks implements Tasks {
+  /** The timeout of one request to one node. It exceeds the time for which a node holds a response. */
+  private static final long REQUEST_MS = 2_500;
+
+  private static final long MEMBERS_REFRESH_MS = 10_000;
+
+  /** The delay before a node is polled again after an error. */
+  private static final long PAUSE_MS = 500;
+
+  /** The minimum wait of a take, which lets the nodes say whether they have tasks. */
+  private static final long MIN_WAIT_MS = 100;
+
+  private static final Receipt ACCEPTED = new Receipt(Verdict.ACCEPTED, "");
+
+  private final Requester requester;
+  private final Envelopes envelopes;
+  private final Duration timeout;
+
+  /**
+   * The long polls in flight. A later take reuses them, because a node would wake an abandoned poll instead of one
+   * that a worker waits for.
+   */
+  private final Map<Request.AwaitTasks, CompletableFuture<Boolean>> polls = new ConcurrentHashMap<>();
+
+  private volatile @Nullable KnownNodes known;
+
+  private record KnownNodes(SortedMap<String, String> addresses, Deadline refreshAt) {}
+
+  ProtocolTasks(Requester requester, Envelopes envelopes, Duration timeout) {
+    this.requester = requester;
+    this.envelopes = envelopes;
+    this.timeout = timeout;
+  }
+
+  private SortedMap<String, String> nodes(boolean refresh) {
+    KnownNodes current = known;
+    if (current == null || refresh || current.refreshAt().isOver()) {
+      Answer answer = requester.ask(new Request.AskMembers(false), Deadline.after(timeout));
+      current =
+          new KnownNodes(ProtocolClient.expected(Answer.Members.class, answer).addresses(), Deadline.afterMs(MEMBERS_REFRESH_MS));
+      known = current;
+    }
+    return current.addresses();
+  }
+
+  // ----------------------------------------------------------------------------------------------- status
+
+  @Override
+  public TaskStatus status() {
+    Map<String, CompletableFuture<Answer>> answers = new TreeMap<>();
+    nodes(true).forEach((node, address) -> answers.put(node, requester.askNode(address, new Request.AskTasks(node), REQUEST_MS)));
+    Deadline deadline = Deadline.afterMs(REQUEST_MS + PAUSE_MS);
+    Map<String, TaskStatus.Demand> tasks = new TreeMap<>();
+    Map<String, TaskStatus.ConnectedWorker> workers = new TreeMap<>();
+    List<String> unresponsive = new ArrayList<>();
+    answers.forEach(
+        (node, answer) -> {
+          if (await(answer, deadline.leftMs()) instanceof Answer.OpenTasks open) {
+            open.status().tasks().forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
+            open.status().workers().forEach(worker -> workers.merge(worker.name(), worker, ProtocolTasks::merge));
+          } else {
+            unresponsive.add(node);
+          }
+        });
+    return new TaskStatus(List.copyOf(tasks.values()), List.copyOf(workers.values()), unresponsive);
+  }
+
+  private static TaskStatus.Demand merge(TaskStatus.Demand one, TaskStatus.Demand other) {
+    TaskStatus.Demand oldest = other.waiting() == 0 || one.oldestAge().compareTo(other.oldestAge()) > 0 ? one : other;
+    return new TaskStatus.Demand(
+        one.name(),
+        one.waiting() + other.waiting(),
+        one.running() + other.running(),
+        // Every worker connects to every node.
+        Math.max(one.workers(), other.workers()),
+        oldest.oldestAge(),
+        oldest.oldestWorkflowId());
+  }
+
+  private static TaskStatus.ConnectedWorker merge(TaskStatus.ConnectedWorker one, TaskStatus.ConnectedWorker other) {
+    return new TaskStatus.ConnectedWorker(
+        one.name(),
+        Stream.concat(one.tasks().stream(), other.tasks().stream()).distinct().sorted().toList(),
+        one.running() + other.running(),
+        Collections.min(List.of(one.lastSeen(), other.lastSeen())));
+  }
+
+  // ----------------------------------------------------------------------------------------------- taking
+
+  @Override
+  public List<Execution> take(
+      String worker, List<String> names, int max, Duration lease, Duration wait, BooleanSupplier wanted) {
+    Names.check("worker", worker);
+    List<String> sorted = TaskProtocol.checkNames(names);
+    long leaseMs = TaskProtocol.checkLease(lease);
+    if (max < 1) {
+      throw new ConfigurationException("the number of tasks to take must be at least 1, but is " + max);
+    }
+    Deadline deadline = Deadline.after(Collections.max(List.of(wait, Duration.ofMillis(MIN_WAIT_MS))));
+    Map<String, CompletableFuture<Boolean>> open = new TreeMap<>();
+    do {
+      SortedMap<String, String> nodes = nodes(false);
+      open.keySet().retainAll(nodes.keySet());
+      nodes.forEach((node, address) -> open.computeIfAbsent(node, key -> poll(address, new Request.AwaitTasks(node, worker, sorted))));
+      var ignored = await(CompletableFuture.anyOf(open.values().toArray(CompletableFuture<?>[]::new)), deadline.leftMs());
+      // The nodes that responded first would otherwise always be served first.
+      List<String> order = new ArrayList<>(nodes.keySet());
+      Collections.shuffle(order);
+      for (String node : order) {
+        CompletableFuture<Boolean> poll = open.get(node);
+        if (poll == null || !poll.isDone()) {
+          continue;
+        }
+        open.remove(node);
+        if (!wanted.getAsBoolean()) {
+          return List.of();
+        }
+        if (poll.join()) {
+          Request.ExchangeTasks take =
+              new Request.ExchangeTasks(
+                  node, worker, sorted, List.of(), ProtocolClient.requestId(), Math.min(max, TaskProtocol.MAX_BATCH), leaseMs);
+          if (exchange(take) instanceof Answer.TaskBatch batch && !batch.executions().isEmpty()) {
+            return open(batch.executions(), lease);
+          }
+        }
+      }
+    } while (!deadline.isOver());
+    return List.of();
+  }
+
+  /** Returns a future that says whether a node has tasks. After an error it completes late, which paces retries. */
+  private CompletableFuture<Boolean> poll(String address, Request.AwaitTasks request) {
+    CompletableFuture<Boolean> poll = new CompletableFuture<>();
+    CompletableFuture<Boolean> existing = polls.putIfAbsent(request, poll);
+    if (existing != null) {
+      return existing;
+    }
+    Futures.whenEnded(poll, () -> polls.remove(request, poll));
+    Futures.whenDone(
+        requester.askNode(address, request, TaskProtocol.POLL_MS),
+        answer -> {
+          if (answer instanceof Answer.Refused) {
+            poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS);
+          } else {
+            poll.complete(answer instanceof Answer.Accepted);
+          }
+        },
+        failure -> poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS));
+    return poll;
+  }
+
+  /** Decrypts executions. If that fails, all of them are released, so that a client without the key loses no task. */
+  private List<Execution> open(List<TaskExecution> executions, Duration lease) {
+    try {
+      return executions.stream()
+          .map(
+              each ->
+                  new Execution(
+                      each.id(),
+                      Payloads.text(envelopes.open("the input of a task", each.input())),
+                      each.progress().length == 0 ? null : Payloads.text(envelopes.open("the progress of a task", each.progress())),
+                      each.effect(EffectProgress.NONE, EffectCounts.NONE),
+                      lease))
+          .toList();
+    } catch (PayloadException unreadable) {
+      executions.forEach(each -> release(each.id()));
+      throw unreadable;
+    }
+  }
+
+  // -------------------------------------------------------------------------------------------- reporting
+
+  @Override
+  public Receipt heartbeat(String execution, @Nullable String progressJson) {
+    byte[] progress = progressJson == null ? null : envelopes.seal(ProtocolClient.bytes(progressJson));
+    boolean fits = progress == null || progress.length <= TaskProtocol.MAX_BATCH_BYTES;
+    return report(TaskReport.heartbeat(execution, fits ? progress : new byte[0]));
+  }
+
+  @Override
+  public Receipt complete(String execution, String resultJson) {
+    byte[] json = ProtocolClient.bytes(resultJson);
+    byte[] sealed = envelopes.seal(json);
+    if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
+      return report(TaskReport.of(execution, new Result.Value(sealed)));
+    }
+    String message = "the result has " + json.length + " bytes as JSON, more than any payload may have";
+    Result.Failure failure =
+        TaskProtocol.unrecordable(new Result.Failure(LimitExceededException.class.getName(), message, List.of()));
+    Receipt receipt = report(TaskReport.of(execution, failure));
+    return receipt.verdict() == Verdict.ACCEPTED ? new Receipt(Verdict.TOO_LARGE, failure.message()) : receipt;
+  }
+
+  @Override
+  public Receipt fail(String execution, TaskFailure failure) {
+    Result.Failure recorded =
+        new Result.Failure(
+            Texts.storable(Texts.cut(failure.type(), 256)),
+            Texts.storable(Texts.cut(failure.message(), Result.Failure.MAX_MESSAGE)),
+            failure.retryable() ? List.of() : List.of(TaskProtocol.NOT_RETRYABLE),
+            new Result.Origin(List.of(), null, List.of(), new TreeMap<>(failure.fields())));
+    if (failure.retryable() && failure.retryAfter().isPositive()) {
+      recorded =
+          new Result.Failure(
+              RetryLaterException.class.getName(),
+              "may be asked again in " + failure.retryAfter() + ": " + recorded.text(),
+              List.of(RuntimeException.class.getName(), Exception.class.getName()),
+              new Result.Origin(
+                  List.of(), recorded, List.of(), new TreeMap<>(Map.of("delayMs", Long.toString(failure.retryAfter().toMillis())))));
+    }
+    TaskReport report = TaskReport.of(execution, SealedResults.seal(envelopes, recorded));
+    if (report.maxBytes() > TaskProtocol.MAX_FAILURE_BYTES) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "the failure has more than " + TaskProtocol.MAX_FAILURE_BYTES + " bytes: report it again with fewer fields");
+    }
+    return report(report);
+  }
+
+  @Override
+  public Receipt release(String execution) {
+    return report(TaskReport.release(execution));
+  }
+
+  private Receipt report(TaskReport report) {
+    String node = TaskExecution.nodeOf(report.execution());
+    if (node == null) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "\"" + Texts.cut(report.execution(), 80) + "\" is not an execution ID: use the ID that came with the task");
+    }
+    if (!nodes(false).containsKey(node) && !nodes(true).containsKey(node)) {
+      return new Receipt(Verdict.GONE, "execution " + report.execution() + " names node " + node + ", which is not a member");
+    }
+    Answer answer =
+        exchange(new Request.ExchangeTasks(node, "", List.of(), List.of(report), "", 0, Worker.DEFAULT_LEASE.toMillis()));
+    if (answer instanceof Answer.TaskBatch batch) {
+      return batch.rejections().getOrDefault(report.execution(), ACCEPTED);
+    }
+    String why = answer instanceof Answer.Refused refused ? ": " + refused.message() : "";
+    throw new RefusedException(
+        RefusedException.Code.UNAVAILABLE, "node " + node + " did not confirm the report" + why + "; send it again");
+  }
+
+  /** Sends an exchange, and repeats it once if there is no response. Returns null if there is still none. */
+  private @Nullable Answer exchange(Request.ExchangeTasks request) {
+    String address = nodes(false).getOrDefault(request.node(), "");
+    Answer answer = await(requester.askNode(address, request, REQUEST_MS), REQUEST_MS + PAUSE_MS);
+    return answer != null ? answer : await(requester.askNode(address, request, REQUEST_MS), REQUEST_MS + PAUSE_MS);
+  }
+
+  /** Returns a future's value, or null if it fails or does not complete in time. */
+  private static <T> @Nullable T await(CompletableFuture<T> future, long timeoutMs) {
+    try {
+      return future.get(timeoutMs, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException noResponse) {
+      return null;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the thread was interrupted while it waited for a node");
+    }
+  }
+}

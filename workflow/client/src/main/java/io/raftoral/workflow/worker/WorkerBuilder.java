@@ -1,0 +1,79 @@
+package io.raftoral.workflow.worker;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.Names;
+import io.raftoral.workflow.TaskBody;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.TaskProtocol;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Validates a worker's settings and starts it. */
+public final class WorkerBuilder implements Worker.Builder {
+  private static final int MAX_CONCURRENCY = 10_000;
+  private static final int MAX_HOST_LENGTH = 100;
+
+  private final Supplier<WorkerRuntime> runtimes;
+  private final Envelopes envelopes;
+  private final Map<String, TaskRunner.Handler<?, ?>> handlers = new TreeMap<>();
+  private int concurrency = 8;
+  private @Nullable String name;
+  private long leaseMs = Worker.DEFAULT_LEASE.toMillis();
+
+  /** Creates a builder that obtains a new runtime for each worker that it starts. */
+  public WorkerBuilder(Supplier<WorkerRuntime> runtimes, Envelopes envelopes) {
+    this.runtimes = runtimes;
+    this.envelopes = envelopes;
+  }
+
+  @Override
+  public <I extends @Nullable Object, O extends @Nullable Object> Worker.Builder handle(
+      TaskType<I, O> type, TaskBody<I, O> body) {
+    if (handlers.putIfAbsent(type.name(), new TaskRunner.Handler<>(type, Objects.requireNonNull(body, "body"))) != null) {
+      throw new ConfigurationException(type + " already has a handler on this worker: remove one of them");
+    }
+    return this;
+  }
+
+  @Override
+  public Worker.Builder concurrency(int tasks) {
+    if (tasks < 1 || tasks > MAX_CONCURRENCY) {
+      throw new ConfigurationException("a worker's concurrency must be 1 to " + MAX_CONCURRENCY + ", but is " + tasks);
+    }
+    concurrency = tasks;
+    return this;
+  }
+
+  @Override
+  public Worker.Builder name(String changed) {
+    name = Names.check("worker", changed);
+    return this;
+  }
+
+  @Override
+  public Worker.Builder lease(Duration lease) {
+    leaseMs = TaskProtocol.checkLease(lease);
+    return this;
+  }
+
+  @Override
+  public Worker start() {
+    TaskProtocol.checkNames(handlers.keySet());
+    WorkerRuntime runtime = runtimes.get();
+    String chosen = name == null ? host() + "-" + Long.toHexString(runtime.randomLong() >>> 40) : name;
+    WorkerLoop loop = new WorkerLoop(runtime, chosen, new TreeMap<>(handlers), envelopes, concurrency, leaseMs);
+    loop.start();
+    return loop;
+  }
+
+  private static String host() {
+    String host = Objects.requireNonNullElse(System.getenv("HOSTNAME"), "").replaceAll("[^\\w.-]", "");
+    return host.isEmpty() ? "worker" : host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH));
+  }
+}

@@ -1,0 +1,554 @@
+package io.raftoral.workflow.worker;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.TaskExecution;
+import io.raftoral.workflow.wire.TaskProtocol;
+import io.raftoral.workflow.wire.TaskReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The worker's side of the protocol: polls every node, takes tasks up to its free capacity, renews their leases and
+ * delivers their results.
+ *
+ * <p>Every event, such as a response, a timer or a finished task, changes the state under one lock. {@link #advance}
+ * then derives the requests that are due, which are sent after the lock is released. Nothing here blocks.
+ *
+ * <p>Rule <b>Lease</b>: the worker counts 85% of a lease from before it sent a request, and the node counts all of it
+ * from when it received that request. Unless the worker is paused, it has therefore interrupted a task before the node
+ * gives up on it.
+ */
+final class WorkerLoop implements Worker {
+  private static final Logger LOG = QueuedLog.of(WorkerLoop.class);
+
+  private static final int LEASE_PERCENT = 85;
+  private static final long MAX_HEARTBEAT_MS = 2_000;
+  private static final long PROGRESS_COALESCE_MS = 100;
+  private static final long MEMBERS_REFRESH_MS = 10_000;
+  private static final long FIRST_BACKOFF_MS = 50;
+  private static final long MAX_BACKOFF_MS = 1_000;
+
+  /** How long a node with tasks may be passed over in favour of one that is due a report anyway. */
+  private static final long FAIRNESS_MS = 50;
+
+  /** How long a shutdown waits for interrupted tasks and their reports. */
+  private static final long INTERRUPT_GRACE_MS = 1_000;
+
+  /** The maximum number of exchanges in flight to one node. */
+  private static final int MAX_EXCHANGES = 4;
+
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final WorkerRuntime runtime;
+  private final String name;
+  private final Map<String, TaskRunner.Handler<?, ?>> handlers;
+  private final List<String> names;
+  private final Envelopes envelopes;
+  private final int concurrency;
+  private final long leaseMs;
+  private final long heartbeatMs;
+  private final long requestTimeoutMs;
+  private final String takePrefix;
+  private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+  private final ReentrantLock lock = new ReentrantLock();
+
+  // Guarded by the lock.
+  private final Map<String, NodeLink> links = new TreeMap<>();
+
+  /** What to do once the lock is released. */
+  private List<Runnable> actions = new ArrayList<>();
+
+  private int running;
+
+  /** The capacity that takes in flight have promised to nodes. */
+  private int promised;
+
+  private long takes;
+  private long membersDueMs;
+  private boolean membersProblemLogged;
+  private long timerMs = NEVER;
+
+  /** When a shutdown interrupts the remaining tasks; {@link #NEVER} until the worker is closed. */
+  private long shutdownMs = NEVER;
+
+  private boolean terminated;
+
+  /** The worker's view of one node. */
+  private static final class NodeLink {
+    final String node;
+    final Map<String, LeasedTask> tasks = new LinkedHashMap<>();
+    String address = "";
+    boolean member = true;
+
+    /** Whether the node has said that tasks are waiting. */
+    boolean hasTasks;
+
+    boolean polling;
+    boolean taking;
+    int exchanges;
+
+    /** The ID of a take whose response was lost. Repeating it recovers the executions. */
+    @Nullable String lostTake;
+
+    long lastTakeMs;
+    long lastRequestMs;
+    long pausedUntilMs;
+    int failures;
+
+    NodeLink(String node, long nowMs) {
+      this.node = node;
+      lastTakeMs = nowMs;
+      lastRequestMs = nowMs;
+      pausedUntilMs = nowMs;
+    }
+  }
+
+  /** An execution, from its receipt until the node has acknowledged its last report. */
+  private static final class LeasedTask {
+    final String id;
+    final String description;
+    long leaseEndMs;
+    long lastReportMs;
+    long reportDueMs;
+    boolean reportInFlight;
+    byte @Nullable [] progress;
+
+    /** The last report; null while the task runs. */
+    @Nullable TaskReport outcome;
+
+    Runnable interrupt = () -> {};
+    volatile boolean stopped;
+
+    LeasedTask(TaskExecution execution) {
+      id = execution.id();
+      description = "task " + execution.effect().effect() + " of " + execution.effect().workflowId();
+    }
+  }
+
+  WorkerLoop(
+      WorkerRuntime runtime,
+      String name,
+      Map<String, TaskRunner.Handler<?, ?>> handlers,
+      Envelopes envelopes,
+      int concurrency,
+      long leaseMs) {
+    this.runtime = runtime;
+    this.name = name;
+    this.handlers = handlers;
+    this.envelopes = envelopes;
+    this.concurrency = concurrency;
+    this.leaseMs = leaseMs;
+    names = List.copyOf(handlers.keySet());
+    heartbeatMs = Math.min(MAX_HEARTBEAT_MS, leaseMs / 5);
+    requestTimeoutMs = Math.min(TaskProtocol.POLL_MS, leaseMs / 4);
+    takePrefix = Long.toHexString(runtime.randomLong()) + ".";
+    membersDueMs = runtime.nowMs();
+  }
+
+  void start() {
+    LOG.info("Worker {} handles {} with a concurrency of {}", name, names, concurrency);
+    update(() -> {});
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public int running() {
+    lock.lock();
+    try {
+      return running;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    long timeoutMs = timeout.compareTo(Duration.ofDays(365)) < 0 ? Math.max(0, timeout.toMillis()) : Duration.ofDays(365).toMillis();
+    update(() -> shutdownMs = Math.min(shutdownMs, runtime.nowMs() + timeoutMs));
+    runtime.await(closed);
+  }
+
+  // ---------------------------------------------------------------------------------------------- the loop
+
+  private void update(Runnable event) {
+    List<Runnable> due;
+    lock.lock();
+    try {
+      event.run();
+      if (!terminated) {
+        advance(runtime.nowMs());
+      }
+      due = actions;
+      actions = new ArrayList<>();
+    } finally {
+      lock.unlock();
+    }
+    due.forEach(Runnable::run);
+  }
+
+  private void advance(long nowMs) {
+    links.values().forEach(link -> expireLeases(link, nowMs));
+    links.values().removeIf(link -> !link.member && link.tasks.isEmpty() && link.exchanges == 0);
+    if (runtime.isDisconnected() || shutdownMs != NEVER && (isDrained() || nowMs >= shutdownMs + INTERRUPT_GRACE_MS)) {
+      terminate();
+      return;
+    }
+    if (nowMs >= membersDueMs) {
+      refreshMembers();
+    }
+    NodeLink taker = chooseTaker(nowMs);
+    if (taker != null) {
+      exchange(taker, true, nowMs);
+    }
+    for (NodeLink link : links.values()) {
+      if (canSend(link, nowMs)) {
+        boolean recovers = link.lostTake != null && !link.taking;
+        // A busy worker does not poll, and would otherwise disappear from the node's list of workers.
+        boolean overdue = link.member && !link.polling && nowMs - link.lastRequestMs >= TaskProtocol.POLL_MS;
+        if (recovers || overdue || hasReportDue(link, nowMs)) {
+          exchange(link, recovers, nowMs);
+        }
+        if (link.member && !link.hasTasks && !link.polling && !link.taking && shutdownMs == NEVER) {
+          poll(link, nowMs);
+        }
+      }
+    }
+    setTimer(nowMs);
+  }
+
+  private boolean isDrained() {
+    return running == 0
+        && links.values().stream().allMatch(link -> link.tasks.isEmpty() && !link.taking && (link.lostTake == null || link.failures > 2));
+  }
+
+  private void terminate() {
+    terminated = true;
+    links.values().forEach(link -> link.tasks.values().forEach(this::stop));
+    actions.add(
+        () -> {
+          LOG.info("Worker {} has stopped", name);
+          runtime.close();
+          closed.complete(null);
+        });
+  }
+
+  private void expireLeases(NodeLink link, long nowMs) {
+    for (LeasedTask task : link.tasks.values()) {
+      if (task.outcome == null && !task.stopped && (nowMs >= task.leaseEndMs || nowMs >= shutdownMs)) {
+        String why = nowMs >= shutdownMs ? "its shutdown timeout has expired" : "it could not renew the lease on node " + link.node;
+        LOG.warn("Worker {} interrupts {}: {}", name, task.description, why);
+        stop(task);
+      }
+    }
+    link.tasks.values().removeIf(task -> nowMs >= task.leaseEndMs + leaseMs);
+  }
+
+  private void stop(LeasedTask task) {
+    if (!task.stopped && task.outcome == null) {
+      task.stopped = true;
+      actions.add(task.interrupt);
+    }
+  }
+
+  /** Sets the timer to the earliest time at which something becomes due without another event. */
+  private void setTimer(long nowMs) {
+    long nextMs = earliest(nowMs + TaskProtocol.POLL_MS, membersDueMs, nowMs);
+    if (shutdownMs != NEVER) {
+      nextMs = earliest(earliest(nextMs, shutdownMs, nowMs), shutdownMs + INTERRUPT_GRACE_MS, nowMs);
+    }
+    for (NodeLink link : links.values()) {
+      nextMs = earliest(nextMs, link.pausedUntilMs, nowMs);
+      for (LeasedTask task : link.tasks.values()) {
+        nextMs = earliest(earliest(nextMs, task.reportDueMs, nowMs), task.leaseEndMs, nowMs);
+      }
+    }
+    if (nextMs < timerMs) {
+      long atMs = nextMs;
+      timerMs = atMs;
+      actions.add(() -> runtime.schedule(atMs - nowMs, () -> update(() -> timerMs = timerMs == atMs ? NEVER : timerMs)));
+    }
+  }
+
+  private static long earliest(long soFarMs, long candidateMs, long nowMs) {
+    return candidateMs > nowMs ? Math.min(soFarMs, candidateMs) : soFarMs;
+  }
+
+  /** Sends a request. A network failure reaches {@code onAnswer} as a refusal. */
+  private void send(String address, Request request, long timeoutMs, Consumer<Answer> onAnswer) {
+    actions.add(
+        () -> {
+          CompletableFuture<Answer> future;
+          try {
+            future = runtime.send(address, request, timeoutMs);
+          } catch (RuntimeException failed) {
+            future = CompletableFuture.failedFuture(failed);
+          }
+          Futures.whenDone(
+              future,
+              answer -> update(() -> onAnswer.accept(answer)),
+              failure ->
+                  update(() -> onAnswer.accept(new Answer.Refused(Answer.Refusal.UNAVAILABLE, String.valueOf(failure.getMessage())))));
+        });
+  }
+
+  // ------------------------------------------------------------------------------------- members and polls
+
+  private void refreshMembers() {
+    membersDueMs = NEVER;
+    send("", new Request.AskMembers(false), MAX_HEARTBEAT_MS, this::onMembers);
+  }
+
+  private void onMembers(Answer answer) {
+    long nowMs = runtime.nowMs();
+    if (!(answer instanceof Answer.Members members)) {
+      if (links.isEmpty() && !membersProblemLogged) {
+        membersProblemLogged = true;
+        LOG.warn("Worker {} cannot reach the cluster, and keeps trying: {}", name, describe(answer));
+      }
+      membersDueMs = nowMs + MAX_BACKOFF_MS / 4;
+      return;
+    }
+    membersDueMs = nowMs + MEMBERS_REFRESH_MS;
+    Map<String, String> addresses = members.addresses();
+    addresses.forEach((node, address) -> links.computeIfAbsent(node, key -> new NodeLink(node, nowMs)).address = address);
+    links.values().forEach(link -> link.member = addresses.containsKey(link.node));
+  }
+
+  private void poll(NodeLink link, long nowMs) {
+    link.polling = true;
+    link.lastRequestMs = nowMs;
+    send(
+        link.address,
+        new Request.AwaitTasks(link.node, name, names),
+        TaskProtocol.POLL_MS,
+        answer -> {
+          link.polling = false;
+          if (answer instanceof Answer.Accepted || answer instanceof Answer.StillRunning) {
+            onSuccess(link);
+            link.hasTasks |= answer instanceof Answer.Accepted;
+          } else {
+            onFailure(link, answer);
+          }
+        });
+  }
+
+  private void onSuccess(NodeLink link) {
+    if (link.failures > 2) {
+      LOG.info("Worker {} reaches node {} again", name, link.node);
+    }
+    link.failures = 0;
+  }
+
+  private void onFailure(NodeLink link, Answer answer) {
+    if (++link.failures == 3) {
+      LOG.warn("Worker {} gets no tasks from node {}, and keeps trying: {}", name, link.node, describe(answer));
+    }
+    // Capacity is promised again only after the node has responded to a poll.
+    link.hasTasks = false;
+    long backoffMs = FIRST_BACKOFF_MS << Math.min(link.failures - 1, 10);
+    link.pausedUntilMs = runtime.nowMs() + Math.min(backoffMs, Math.min(MAX_BACKOFF_MS, heartbeatMs / 2));
+  }
+
+  private static String describe(Answer answer) {
+    return answer instanceof Answer.Refused refused ? refused.message() : "it responded with " + answer.getClass().getSimpleName();
+  }
+
+  // --------------------------------------------------------------------------------------------- exchanges
+
+  private int freeCapacity() {
+    return concurrency - running - promised;
+  }
+
+  private static boolean canSend(NodeLink link, long nowMs) {
+    return nowMs >= link.pausedUntilMs && link.exchanges < MAX_EXCHANGES;
+  }
+
+  private static boolean hasReportDue(NodeLink link, long nowMs) {
+    for (LeasedTask task : link.tasks.values()) {
+      if (!task.reportInFlight && nowMs >= task.reportDueMs) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the node that gets the free capacity. Nodes take turns, but a report that is due saves a round trip. */
+  private @Nullable NodeLink chooseTaker(long nowMs) {
+    if (shutdownMs != NEVER || freeCapacity() <= 0) {
+      return null;
+    }
+    NodeLink oldest = null;
+    NodeLink reporting = null;
+    for (NodeLink link : links.values()) {
+      if (link.hasTasks && !link.taking && canSend(link, nowMs)) {
+        oldest = oldest == null || link.lastTakeMs < oldest.lastTakeMs ? link : oldest;
+        reporting = reporting == null && hasReportDue(link, nowMs) ? link : reporting;
+      }
+    }
+    return oldest != null && reporting != null && nowMs - oldest.lastTakeMs < FAIRNESS_MS ? reporting : oldest;
+  }
+
+  private void exchange(NodeLink link, boolean take, long nowMs) {
+    List<TaskReport> reports = collectReports(link, nowMs);
+    String takeId = !take ? "" : link.lostTake != null ? link.lostTake : takePrefix + ++takes;
+    int max = take && link.hasTasks && shutdownMs == NEVER ? Math.clamp(freeCapacity(), 0, TaskProtocol.MAX_BATCH) : 0;
+    promised += max;
+    link.exchanges++;
+    link.lastRequestMs = nowMs;
+    if (take) {
+      link.taking = true;
+      link.lastTakeMs = nowMs;
+    }
+    Request.ExchangeTasks request = new Request.ExchangeTasks(link.node, name, names, reports, takeId, max, leaseMs);
+    send(link.address, request, requestTimeoutMs, answer -> onExchanged(link, request, nowMs, answer));
+  }
+
+  /** Collects the reports that are due, and the heartbeats that would soon need a request of their own. */
+  private List<TaskReport> collectReports(NodeLink link, long nowMs) {
+    List<TaskReport> reports = new ArrayList<>();
+    long bytes = 0;
+    for (LeasedTask task : link.tasks.values()) {
+      if (task.reportInFlight || task.reportDueMs > nowMs && nowMs - task.lastReportMs < heartbeatMs / 2) {
+        continue;
+      }
+      TaskReport report = Objects.requireNonNullElseGet(task.outcome, () -> TaskReport.heartbeat(task.id, task.progress));
+      long size = report.maxBytes();
+      if (reports.isEmpty() || bytes + size <= TaskProtocol.MAX_BATCH_BYTES && reports.size() < TaskProtocol.MAX_BATCH) {
+        bytes += size;
+        reports.add(report);
+        task.reportInFlight = true;
+        task.progress = null;
+        task.lastReportMs = nowMs;
+        task.reportDueMs = nowMs + heartbeatMs;
+      }
+    }
+    return reports;
+  }
+
+  private void onExchanged(NodeLink link, Request.ExchangeTasks request, long sentMs, Answer answer) {
+    promised -= request.max();
+    link.exchanges--;
+    Answer.TaskBatch batch = answer instanceof Answer.TaskBatch received ? received : null;
+    if (!request.takeId().isEmpty()) {
+      link.taking = false;
+      link.lostTake = batch == null ? request.takeId() : null;
+    }
+    for (TaskReport report : request.reports()) {
+      LeasedTask task = link.tasks.get(report.execution());
+      if (task != null) {
+        onReported(link, task, report, sentMs, batch);
+      }
+    }
+    if (batch == null) {
+      onFailure(link, answer);
+      return;
+    }
+    onSuccess(link);
+    if (!request.takeId().isEmpty()) {
+      link.hasTasks = batch.more();
+    }
+    batch.executions().forEach(execution -> accept(link, execution, sentMs));
+  }
+
+  private void onReported(NodeLink link, LeasedTask task, TaskReport report, long sentMs, Answer.@Nullable TaskBatch batch) {
+    task.reportInFlight = false;
+    if (batch == null) {
+      task.progress = task.progress == null ? report.progress() : task.progress;
+      task.reportDueMs = sentMs;
+      return;
+    }
+    Tasks.Receipt rejection = batch.rejections().get(task.id);
+    if (rejection != null && rejection.verdict() != Tasks.Verdict.DUPLICATE) {
+      LOG.info("Node {} rejected a report of worker {} about {}: {}", link.node, name, task.description, rejection.message());
+    }
+    if (rejection != null || report.isFinal()) {
+      stop(task);
+      link.tasks.remove(task.id);
+    } else {
+      renew(task, sentMs);
+    }
+  }
+
+  private void renew(LeasedTask task, long sentMs) {
+    task.leaseEndMs = sentMs + leaseMs * LEASE_PERCENT / 100;
+  }
+
+  // ------------------------------------------------------------------------------------------------- tasks
+
+  private void accept(NodeLink link, TaskExecution execution, long sentMs) {
+    LeasedTask task = new LeasedTask(execution);
+    if (terminated || link.tasks.putIfAbsent(task.id, task) != null) {
+      return;
+    }
+    renew(task, sentMs);
+    task.lastReportMs = sentMs;
+    task.reportDueMs = sentMs + heartbeatMs;
+    TaskRunner.Handler<?, ?> handler = handlers.get(execution.effect().effect());
+    // A repeated take may return executions for which the capacity has since been used.
+    if (handler == null || freeCapacity() <= 0) {
+      task.outcome = TaskReport.release(task.id);
+      task.reportDueMs = sentMs;
+      return;
+    }
+    running++;
+    TaskRunner runner = new TaskRunner(runtime, envelopes, handler, execution, progress -> update(() -> onProgress(task, progress)));
+    task.interrupt =
+        runtime.spawn(
+            () -> {
+              Result result = Result.UNKNOWN;
+              try {
+                result = runner.run(() -> mayStart(task), () -> task.stopped);
+              } finally {
+                Result outcome = result;
+                update(() -> onFinished(task, outcome, runner.counted()));
+              }
+            });
+  }
+
+  /** Checks the lease on the task's own thread, because the process may have been paused since the response. */
+  private boolean mayStart(LeasedTask task) {
+    lock.lock();
+    try {
+      return !task.stopped && runtime.nowMs() < task.leaseEndMs;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void onProgress(LeasedTask task, byte[] progress) {
+    if (task.outcome == null) {
+      task.progress = progress.length == 0 && task.progress != null ? task.progress : progress;
+      task.reportDueMs = Math.min(task.reportDueMs, task.lastReportMs + PROGRESS_COALESCE_MS);
+    }
+  }
+
+  private void onFinished(LeasedTask task, @Nullable Result result, Map<String, Long> counts) {
+    running--;
+    TaskReport report =
+        result == null ? TaskReport.release(task.id) : new TaskReport(task.id, task.progress, result, counts, false);
+    // Progress and a result that are both large do not fit into one request.
+    task.outcome = report.maxBytes() <= TaskProtocol.MAX_BATCH_BYTES ? report : new TaskReport(task.id, null, result, counts, false);
+    task.reportDueMs = runtime.nowMs();
+  }
+}
