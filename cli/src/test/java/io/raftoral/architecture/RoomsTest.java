@@ -1,5 +1,6 @@
 package io.raftoral.architecture;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -8,11 +9,35 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.lint.LintPolicy;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** One-way doors between the packages of the workflow modules: docs/architecture.md has the order. */
 class RoomsTest {
+
+  /** Lowest first. */
+  private static final List<String> ENGINE_LAYERS =
+      Stream.of(
+              ".runtime",
+              ".state.model",
+              ".state.codec",
+              ".state.store",
+              ".state.queue",
+              ".state.apply",
+              ".owners",
+              ".cluster",
+              ".quarantine",
+              ".limiter",
+              ".replica",
+              ".operation",
+              ".lifecycle",
+              ".schedule",
+              ".index",
+              "")
+          .map("io.raftoral.workflow.engine"::concat)
+          .toList();
 
   private static JavaClasses workflow;
 
@@ -32,6 +57,25 @@ class RoomsTest {
         .beFreeOfCycles()
         // Both names are older than this rule: the policy's parser reports a wrong setting as the API does.
         .ignoreDependency(LintPolicy.class, ConfigurationException.class)
+        .check(workflow);
+  }
+
+  @Test
+  void enginePackagesUseOnlyLowerLayers() {
+    for (int layer = 0; layer < ENGINE_LAYERS.size() - 1; layer++) {
+      noClasses()
+          .that().resideInAPackage(ENGINE_LAYERS.get(layer))
+          .should().dependOnClassesThat().resideInAnyPackage(
+              ENGINE_LAYERS.subList(layer + 1, ENGINE_LAYERS.size()).toArray(String[]::new))
+          .check(workflow);
+    }
+  }
+
+  @Test
+  void everyEnginePackageIsALayer() {
+    classes()
+        .that().resideInAPackage("io.raftoral.workflow.engine..")
+        .should().resideInAnyPackage(ENGINE_LAYERS.toArray(String[]::new))
         .check(workflow);
   }
 

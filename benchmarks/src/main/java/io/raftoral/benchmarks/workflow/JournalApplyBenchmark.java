@@ -7,6 +7,7 @@ import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -73,7 +74,7 @@ public class JournalApplyBenchmark {
     applier = new Applier(new KeyLayout(1), store);
     byte[] value = ('"' + "x".repeat(VALUE_BYTES - 2) + '"').getBytes(StandardCharsets.UTF_8);
     ByteString outcome =
-        ByteString.copyFrom(new Outcome.Assigned("variable", new Result.Value(value)).encode());
+        ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(value))));
     batch.addAll(Collections.nCopies(outcomes, outcome));
     for (int i = 0; i < RUNS; i++) {
       Command start = new Command.Start(1, "run-" + i, "type", 1, new byte[] {'1'});

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -137,7 +138,7 @@ public class RunSearchBenchmark {
   }
 
   private static ByteString outcome(Outcome outcome) {
-    return ByteString.copyFrom(outcome.encode());
+    return ByteString.copyFrom(OutcomeCodec.encode(outcome));
   }
 
   private static Result value(String json) {

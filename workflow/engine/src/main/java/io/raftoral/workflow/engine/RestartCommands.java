@@ -6,6 +6,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.replica.Reencryption;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -72,7 +73,7 @@ final class RestartCommands {
     }
 
     void add(RunInfo source, BranchPath branch, JournalEntry entry) {
-      ByteString encoded = ByteString.copyFrom(reencryption.outcome(entry.outcome()).encode());
+      ByteString encoded = ByteString.copyFrom(OutcomeCodec.encode(reencryption.outcome(entry.outcome())));
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       addBytes(source, encoded.size());

@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -148,7 +149,7 @@ class RebuildTest {
     // It cannot be while all rules hold; the thread does not rely on that.
     long run = three.describe(1, "w").summary().run();
     Outcome outcome = new Outcome.EffectDone("alo", 1, new Result.Value(new byte[] {'7'}));
-    List<ByteString> outcomes = List.of(ByteString.copyFrom(outcome.encode()));
+    List<ByteString> outcomes = List.of(ByteString.copyFrom(OutcomeCodec.encode(outcome)));
     three.node(1).group.propose(
         CommandCodec.encode(new Command.Checkpoint(0, run, KeyLayout.slot("w"), BranchPath.MAIN, new Author(1, 99), 0, 1, outcomes)),
         ProposalListener.IGNORE);

@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -172,7 +173,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       begins =
           main != null && main.incarnation().positionCount() == 0 && !main.isFinished() && main.isRunning() && !main.effects().occupiesBranchThread();
     }
-    Variable<?> known = main == null ? null : main.scope().variable(variable);
+    Variable<?> known = main == null ? null : (Variable<?>) main.scope().variable(variable);
     if (known == null && begins) {
       throw unavailable("is still starting");
     }

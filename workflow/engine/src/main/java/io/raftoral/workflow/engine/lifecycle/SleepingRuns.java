@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.replica.Residency;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.SleepScheduler;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -35,7 +36,7 @@ import org.slf4j.Logger;
  * <p>An idle node does not poll. The owner examines threads some time after they start waiting, and the leader reads
  * the index when its earliest entry is due.
  */
-public final class SleepingRuns {
+public final class SleepingRuns implements SleepScheduler {
   /** The maximum time by which a run is woken early, so that every replica has replayed it when its timer is due. */
   static final long MAX_WAKE_AHEAD_MS = 1_000;
 
@@ -49,7 +50,7 @@ public final class SleepingRuns {
   static final int SLEEP_BATCH_SIZE = 200;
 
   /** The maximum number of branches whose activities are stored while their run sleeps. */
-  public static final int MAX_STORED_ACTIVITIES = 10;
+  static final int MAX_STORED_ACTIVITIES = 10;
 
   /**
    * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all branches and
@@ -94,7 +95,7 @@ public final class SleepingRuns {
 
   // ------------------------------------------------------------------------------------------------ sleeping
 
-  /** Schedules a sweep for idle runs because a thread starts waiting. Any thread; a run's lock may be held. */
+  @Override
   public void scheduleSweep() {
     if (services.ownership().ownsAnyWorkflows() && sweeping.compareAndSet(false, true)) {
       services.runtime().schedulePoll(Math.max(MIN_SWEEP_MS, settings.idleMs()), this::sweep);
@@ -139,7 +140,7 @@ public final class SleepingRuns {
     }
   }
 
-  /** Proposes that a run sleeps now, because memory is short. Returns false if it cannot sleep. */
+  @Override
   public boolean tryProposeEarlySleep(RunHost host) {
     IdleState idle = idleState(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
     if (idle != null) {
@@ -291,5 +292,10 @@ public final class SleepingRuns {
     if (services.proposer().isLeader() && earliestWakeMs != RunHead.NEVER) {
       scheduleCheck(more ? RECHECK_MS : delayMs());
     }
+  }
+
+  @Override
+  public List<RunActivity> summarizeWaits(RunHost host) {
+    return new LiveRun(host, services, "").activities(MAX_STORED_ACTIVITIES);
   }
 }

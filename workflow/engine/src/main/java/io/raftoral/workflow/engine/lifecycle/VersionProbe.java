@@ -2,8 +2,10 @@ package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.ChangeListener;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.Iterator;
@@ -38,13 +40,6 @@ public final class VersionProbe {
 
   /** The maximum number of change IDs remembered. More than this means computed IDs, which are rarely searched for. */
   private static final int MAX_CHANGE_IDS = 10_000;
-
-  /** Is notified when workflow code reaches a {@code changed} call. */
-  @FunctionalInterface
-  public interface ChangeListener {
-    /** Reports the version that the code continues with; 0 is the old path. */
-    void onChangeReached(String changeId, int version);
-  }
 
   private record Key(String changeId, long run) {}
 

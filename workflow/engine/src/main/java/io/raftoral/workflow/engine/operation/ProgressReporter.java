@@ -6,6 +6,7 @@ import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.engine.replica.AttemptReporter;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -21,7 +22,7 @@ import org.slf4j.Logger;
  * Replicates the progress reports of a running side effect and enforces its heartbeat timeout. Reports are stored
  * outside the journal: workflow code never sees them, only later attempts of the same effect do.
  */
-public final class ProgressReporter implements EffectProgress, CommitGuard {
+public final class ProgressReporter implements EffectProgress, CommitGuard, AttemptReporter {
   /** How long reports are coalesced before the latest one is sent. */
   static final long COALESCE_MS = 100;
 
@@ -200,7 +201,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
     return heartbeatTimedOut;
   }
 
-  /** Ignores all further reports, because the workflow has stopped waiting for the effect. */
+  @Override
   public void abandon() {
     abandoned = true;
   }

@@ -6,13 +6,17 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.bytecode.CodeRelease;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.Reencryption;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -28,7 +32,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The workflow code of a run, if this node has it. Executes it on the main branch and records the run's result. */
-public final class RunCode {
+public final class RunCode implements RunProgram {
   private final RunServices services;
   private final RunInfo info;
 
@@ -47,24 +51,7 @@ public final class RunCode {
 
   private static final String CHILD_HANDOVER_UNSUPPORTED = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
 
-  /** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
-  public static final class ContinueAsNew extends Error {
-    private static final long serialVersionUID = 1L;
-
-    /** The new run's input, as JSON. */
-    private final transient byte[] input;
-
-    /** Whether the new run takes over this run's children. */
-    private final boolean transferChildren;
-
-    ContinueAsNew(byte[] input, boolean children) {
-      super("the workflow continues as a new run", null, false, false);
-      this.input = input;
-      this.transferChildren = children;
-    }
-  }
-
-  /** Returns an error message if the type is not registered on this node, otherwise null. */
+  @Override
   public @Nullable String missingCodeMessage() {
     return type != null
         ? null
@@ -72,27 +59,40 @@ public final class RunCode {
             + services.config().node() + "; restart the node with a release that has it";
   }
 
-  /** A hash of the code, by which nodes detect whether they run the same release. */
-  int fingerprint() {
+  @Override
+  public int fingerprint() {
     return type == null ? 0 : CodePrint.of(type.code());
   }
 
-  /**
-   * Whether this node may lack the code without being blocked: other nodes own the run, and it only stores the
-   * journal.
-   */
+  @Override
   public boolean mayBeMissing() {
     return info.ownerSlot() != info.slot();
   }
 
-  /** Releases the large input, which must not stay in memory if the run does not start now. */
+  @Override
   public void dropInput() {
     firstInput = null;
   }
 
-  /** The type's standby mode, which determines whether passive nodes run a shadow. */
+  @Override
   public Standby standby() {
     return type == null ? Standby.HOT : type.standby();
+  }
+
+  @Override
+  public Execution newExecution(Incarnation incarnation, RunHost host) {
+    RunContext context = new RunContext(incarnation, host, services);
+    return new Execution() {
+      @Override
+      public WorkflowContext context() {
+        return context;
+      }
+
+      @Override
+      public void run(BooleanSupplier timedOut) {
+        RunCode.this.run(context, timedOut);
+      }
+    };
   }
 
   /**
@@ -100,7 +100,7 @@ public final class RunCode {
    *
    * @param timedOut whether the run timed out before its code finished
    */
-  public void run(RunContext context, BooleanSupplier timedOut) {
+  private void run(RunContext context, BooleanSupplier timedOut) {
     if (type == null) {
       throw new IllegalStateException(missingCodeMessage());
     }
@@ -150,7 +150,7 @@ public final class RunCode {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
-      return Outcome.Ended.continued(next.input, next.transferChildren);
+      return Outcome.Ended.continued(next.input(), next.transfersChildren());
     } catch (WorkflowCancelledException cancelled) {
       RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
       return new Outcome.Ended(status, Result.Failure.of(cancelled));
@@ -224,10 +224,8 @@ public final class RunCode {
     }
   }
 
-  /**
-   * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
-   */
-  Type nextInputType(@Nullable Object input) {
+  @Override
+  public Type nextInputType(@Nullable Object input) {
     if (input == null) {
       return Void.class;
     }

@@ -18,6 +18,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
@@ -118,7 +119,7 @@ public final class RunContext implements RunOfFormat {
       String name, Type type, Class<?> raw, T initial, boolean refines) {
     Branch branch = branch();
     checkName("variable", name);
-    Variable<?> known = branch.scope().variable(name);
+    Variable<?> known = (Variable<?>) branch.scope().variable(name);
     if (known == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
       branch.scope().registerVariable(name, variable);
@@ -325,7 +326,7 @@ public final class RunContext implements RunOfFormat {
     if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw toException(what, tooLarge);
     }
-    throw new RunCode.ContinueAsNew(json, options.children());
+    throw new ContinueAsNew(json, options.children());
   }
 
   // ---------------------------------------------------------------------------------------- determinism
@@ -423,7 +424,7 @@ public final class RunContext implements RunOfFormat {
   public Logger logger() {
     Logger present = logger;
     if (present == null) {
-      present = WorkflowLog.logger(this);
+      present = WorkflowLog.logger(workflowType(), () -> branch().journal().isLive());
       logger = present;
     }
     return present;

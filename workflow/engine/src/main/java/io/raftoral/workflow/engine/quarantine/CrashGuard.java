@@ -4,7 +4,6 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.ExecutionTable.Location;
-import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -99,7 +98,7 @@ public final class CrashGuard {
   // ------------------------------------------------------------------------------------------ admission
 
   /** Whether a run may get threads now. If not, it is blocked, or is loaded when it may. Needs the run's lock. */
-  public boolean tryAdmit(RunHost host) {
+  public boolean tryAdmit(GuardedRun host) {
     Suspect suspect = suspects.get(host.info().run());
     if (suspect != null && suspect.isQuarantined()) {
       host.block(quarantineProblem(host.info(), suspect));

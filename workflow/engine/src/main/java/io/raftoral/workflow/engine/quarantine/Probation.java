@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.quarantine;
 
-import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,7 +34,7 @@ final class Probation {
   private int intervalsLeft;
   private boolean scheduled;
 
-  private record Candidate(Suspect suspect, RunHost host) {}
+  private record Candidate(Suspect suspect, GuardedRun host) {}
 
   Probation(EngineRuntime runtime, ExecutionTable table, long intervalMs) {
     this.runtime = runtime;
@@ -48,7 +47,7 @@ final class Probation {
    *
    * @param rank unique; the lowest is tried first
    */
-  synchronized boolean tryAdmit(Suspect suspect, int rank, RunHost host) {
+  synchronized boolean tryAdmit(Suspect suspect, int rank, GuardedRun host) {
     if (admitted.contains(suspect.run())) {
       return true;
     }
@@ -66,11 +65,11 @@ final class Probation {
   private void schedule() {
     if (!scheduled) {
       scheduled = true;
-      runtime.schedulePoll(intervalMs, () -> nextTrial().forEach(host -> host.residency().load()));
+      runtime.schedulePoll(intervalMs, () -> nextTrial().forEach(GuardedRun::onAdmitted));
     }
   }
 
-  private synchronized List<RunHost> nextTrial() {
+  private synchronized List<GuardedRun> nextTrial() {
     scheduled = false;
     if (--intervalsLeft > 0 && table.containsAny(onTrial)) {
       schedule();
@@ -78,7 +77,7 @@ final class Probation {
     }
     onTrial.clear();
     intervalsLeft = 0;
-    List<RunHost> hosts = new ArrayList<>();
+    List<GuardedRun> hosts = new ArrayList<>();
     while (hosts.size() < Math.max(1, startedRuns) && !waiting.isEmpty()) {
       Map.Entry<Integer, Candidate> next = waiting.pollFirstEntry();
       Suspect suspect = next.getValue().suspect;

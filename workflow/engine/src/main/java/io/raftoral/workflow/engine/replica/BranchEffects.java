@@ -3,9 +3,9 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.operation.ProgressReporter;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ public final class BranchEffects {
     private final String name;
     private final boolean cancellable;
     private final long timeoutMs;
-    private final ProgressReporter progress;
+    private final AttemptReporter progress;
 
     /**
      * Supplies the outcome to record if the effect times out and does not return; null if the next incarnation
@@ -93,7 +93,7 @@ public final class BranchEffects {
         String name,
         boolean cancellable,
         long timeoutMs,
-        ProgressReporter progress,
+        AttemptReporter progress,
         @Nullable Supplier<Outcome> timeoutOutcome,
         EffectPermits.@Nullable PermitRequest permit) {
       this.permit = permit;
@@ -191,7 +191,7 @@ public final class BranchEffects {
       String name,
       boolean cancellable,
       long timeoutMs,
-      ProgressReporter progress,
+      AttemptReporter progress,
       @Nullable Supplier<Outcome> timeoutOutcome,
       EffectPermits.@Nullable PermitRequest permit) {
     RunningEffect effect = new RunningEffect(name, cancellable, timeoutMs, progress, timeoutOutcome, permit);
@@ -397,10 +397,10 @@ public final class BranchEffects {
     }
   }
 
-  /** Implements {@link ProgressReporter#beginCommit} for the attempt that owns {@code progress}. Any thread. */
-  public boolean beginCommit(ProgressReporter progress, long graceMs) {
+  /** Implements {@code CommitGuard.beginCommit} for the attempt that owns {@code progress}. Any thread. */
+  public boolean beginCommit(AttemptReporter progress, long graceMs) {
     try (ShortLock _ = host.hold()) {
-      if (running == null || running.progress != progress || running.abandoned) {
+      if (running == null || !running.progress.equals(progress) || running.abandoned) {
         return false;
       }
       running.commitGraceMs = graceMs;
@@ -408,11 +408,11 @@ public final class BranchEffects {
     }
   }
 
-  /** Implements {@link ProgressReporter#endCommit} for the attempt that owns {@code progress}. Any thread. */
-  public void endCommit(ProgressReporter progress, boolean committed) {
+  /** Implements {@code CommitGuard.endCommit} for the attempt that owns {@code progress}. Any thread. */
+  public void endCommit(AttemptReporter progress, boolean committed) {
     try (ShortLock _ = host.hold()) {
       RunningEffect effect = running;
-      if (effect == null || effect.progress != progress) {
+      if (effect == null || !effect.progress.equals(progress)) {
         return;
       }
       effect.committed |= committed;
@@ -464,7 +464,7 @@ public final class BranchEffects {
 
   private void recordTimeoutOutcome(Outcome late) {
     try {
-      branch.journal().addToBatch(services.seal(late).encode());
+      branch.journal().addToBatch(OutcomeCodec.encode(services.seal(late)));
       branch.journal().flush();
     } catch (PayloadException withoutKey) {
       LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());

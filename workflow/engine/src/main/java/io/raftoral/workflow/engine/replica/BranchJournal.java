@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.owners.CommandRelay;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -328,7 +329,7 @@ public final class BranchJournal {
 
   /** Appends the outcome of the next position. Waits for it to commit only if too many outcomes are unconfirmed. */
   public void produce(Outcome outcome) {
-    byte[] encoded = branch.withCodec(() -> services.seal(outcome)).encode();
+    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcome)));
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();

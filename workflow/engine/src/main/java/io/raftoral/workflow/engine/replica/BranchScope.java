@@ -3,12 +3,11 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.engine.operation.RunCode;
-import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
@@ -38,7 +37,7 @@ public final class BranchScope {
   private final @Nullable BranchScope parent;
 
   /** Also read by an effect that runs on a separate thread, and by queries. Allocated on first use. */
-  private volatile Map<String, Variable<?>> variables = Map.of();
+  private volatile Map<String, ReplicatedVar<?>> variables = Map.of();
 
   /** Keyed by signal or update name. Copied on write, read by any thread. */
   private volatile Map<String, Handler> handlers = Map.of();
@@ -243,7 +242,7 @@ public final class BranchScope {
     branch.incarnation().openSaga(branch);
     try {
       return steps.run(compensations::push);
-    } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
+    } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
       // Cancellation is deferred until compensation has finished.
@@ -264,7 +263,7 @@ public final class BranchScope {
     while (!compensations.isEmpty()) {
       try {
         compensations.pop().run();
-      } catch (Incarnation.ThreadDiscarded | RunCode.ContinueAsNew engine) {
+      } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
         throw engine;
       } catch (Throwable failed) {
         // Continue with the remaining compensations, and report the original failure.
@@ -342,7 +341,7 @@ public final class BranchScope {
   }
 
   /** Registers a variable that this branch has declared. */
-  public void registerVariable(String name, Variable<?> variable) {
+  public void registerVariable(String name, ReplicatedVar<?> variable) {
     if (variables.isEmpty()) {
       variables = new ConcurrentHashMap<>();
     }
@@ -350,8 +349,8 @@ public final class BranchScope {
   }
 
   /** Finds a variable of this branch or an ancestor; null if there is none. */
-  public @Nullable Variable<?> variable(String name) {
-    Variable<?> own = variables.get(name);
+  public @Nullable ReplicatedVar<?> variable(String name) {
+    ReplicatedVar<?> own = variables.get(name);
     return own != null || parent == null ? own : parent.variable(name);
   }
 

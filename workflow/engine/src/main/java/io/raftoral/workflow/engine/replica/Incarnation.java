@@ -4,7 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunProblem;
-import io.raftoral.workflow.engine.operation.RunContext;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -40,7 +40,7 @@ public final class Incarnation {
   private final RunHost host;
   private final RunServices services;
   private final long number;
-  private final RunContext context;
+  private final RunProgram.Execution execution;
 
   /**
    * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary catch blocks let it
@@ -98,14 +98,14 @@ public final class Incarnation {
     this.host = host;
     this.services = services;
     this.number = number;
-    context = new RunContext(this, host, services);
+    execution = host.code().newExecution(this, host);
   }
 
   // -------------------------------------------------------------------------------- any thread
 
   /** The context that workflow code sees, shared by all branches. */
-  RunContext context() {
-    return context;
+  WorkflowContext context() {
+    return execution.context();
   }
 
   public RunHost host() {
@@ -283,7 +283,7 @@ public final class Incarnation {
   /** Starts the main branch. */
   void start() {
     main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
-    main.start(host.info().workflowId(), () -> host.code().run(context, host::isTimedOut));
+    main.start(host.info().workflowId(), () -> execution.run(host::isTimedOut));
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */

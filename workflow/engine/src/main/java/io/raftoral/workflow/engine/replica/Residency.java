@@ -1,8 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.engine.lifecycle.LiveRun;
-import io.raftoral.workflow.engine.lifecycle.SleepingRuns;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -20,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A shadow can be evicted whenever its threads are parked. An owned run can be evicted only when all its branches wait for a timer, a
  * signal or a child and all its outcomes are committed, so no side effect is interrupted or repeated. The run is then <em>suspended</em>
  * until its timer is due or something is applied to it. A run that waits for a queue permit would lose its queue position that way, so
- * it is put to {@linkplain SleepingRuns sleep} early instead.
+ * it is put to {@linkplain SleepScheduler sleep} early instead.
  *
  * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code has received: the input, the results
  * of side effects and children, signals, and the present values of variables. The engine cannot see what the code has dropped.
@@ -45,7 +43,7 @@ public final class Residency {
 
   private final RunHost host;
   private final RunServices services;
-  private final SleepingRuns sleeping;
+  private final SleepScheduler sleeping;
 
   /** Null before the run starts here. A version probe never has one. */
   private RunMemory.@Nullable Account account;
@@ -72,7 +70,7 @@ public final class Residency {
    */
   public record Suspension(long untilMs, long sinceNanos) {}
 
-  Residency(RunHost host, RunServices services, SleepingRuns sleeping) {
+  Residency(RunHost host, RunServices services, SleepScheduler sleeping) {
     this.host = host;
     this.services = services;
     this.sleeping = sleeping;
@@ -232,7 +230,7 @@ public final class Residency {
   }
 
   private void suspend(Suspension waiting) {
-    List<RunActivity> waitsFor = new LiveRun(host, services, "").activities(SleepingRuns.MAX_STORED_ACTIVITIES);
+    List<RunActivity> waitsFor = sleeping.summarizeWaits(host);
     unload(true);
     suspension = waiting;
     setActivities(waitsFor);

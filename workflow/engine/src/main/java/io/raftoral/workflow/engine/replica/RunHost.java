@@ -2,10 +2,8 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.Standby;
-import io.raftoral.workflow.engine.lifecycle.SleepingRuns;
-import io.raftoral.workflow.engine.lifecycle.Watchdog;
-import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.quarantine.GuardedRun;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -31,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * entries and to change the role. The lock guards everything in this class, and the fields of the incarnation and its
  * journals that are marked as guarded.
  */
-public final class RunHost {
+public final class RunHost implements GuardedRun {
   private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
   private final RunInfo info;
-  private final RunCode code;
-  private final SleepingRuns sleeping;
+  private final RunProgram code;
+  private final SleepScheduler sleeping;
   private final Watchdog watchdog;
 
   private final Watchdog.Blockage blockage;
@@ -93,7 +91,7 @@ public final class RunHost {
   /** Whether an operator has told this node not to shadow the run. */
   private boolean skipped;
 
-  public RunHost(RunServices services, RunInfo info, RunHead head, RunCode code, long activeEpoch, SleepingRuns sleeping,
+  public RunHost(RunServices services, RunInfo info, RunHead head, RunProgram code, long activeEpoch, SleepScheduler sleeping,
       Watchdog watchdog) {
     this.services = services;
     this.info = info.withoutLargeInput();
@@ -137,6 +135,7 @@ public final class RunHost {
     watchdog.scheduleCheck();
   }
 
+  @Override
   public RunInfo info() {
     return info;
   }
@@ -148,7 +147,7 @@ public final class RunHost {
     }
   }
 
-  public RunCode code() {
+  public RunProgram code() {
     return code;
   }
 
@@ -554,6 +553,7 @@ public final class RunHost {
     return activeEpoch;
   }
 
+  @Override
   public boolean isActive() {
     return activeEpoch != Ownership.PASSIVE;
   }
@@ -621,6 +621,7 @@ public final class RunHost {
   }
 
   /** Discards the incarnation and reports this replica as blocked. Other runs and other nodes are not affected. */
+  @Override
   public void block(RunProblem problem) {
     discardIncarnation("this replica is blocked");
     blockage.block(problem);
@@ -647,6 +648,11 @@ public final class RunHost {
     if (current == null && draining == null) {
       spawn();
     }
+  }
+
+  @Override
+  public void onAdmitted() {
+    residency.load();
   }
 
   /** Builds the shadow that was withheld during recovery. */

@@ -9,9 +9,8 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
-import io.raftoral.workflow.engine.lifecycle.VersionProbe;
-import io.raftoral.workflow.engine.limiter.LingerBuffer;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.limiter.LingerBuffer;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -53,7 +52,7 @@ public record RunServices(
     ClusterCapabilities capabilities,
     AtomicLong incarnationCounter,
     AtomicReference<String> clusterId,
-    VersionProbe.ChangeListener changeListener,
+    ChangeListener changeListener,
     CrashGuard crashGuard) {
   private static final long FIRST_BACKOFF_MS = 10;
   private static final long MAX_BACKOFF_MS = 1_000;
@@ -61,7 +60,7 @@ public record RunServices(
   private static final String REDACTED = "a secret value";
 
   /** Returns a copy for a version probe, which notifies the given listener and no other. */
-  public RunServices withOnlyListener(VersionProbe.ChangeListener changeListener) {
+  public RunServices withOnlyListener(ChangeListener changeListener) {
     return new RunServices(
         config, runtime, proposer, ownership, effectGuard, permits, shadowWakeups, lingerBuffer, latencies, reader, NodeListener.NONE, clock, capabilities, incarnationCounter, clusterId, changeListener,
         crashGuard);

@@ -3,13 +3,13 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowFailedException;
-import io.raftoral.workflow.engine.operation.RunContext;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +32,8 @@ public final class WorkflowLog {
   private WorkflowLog() {}
 
   /** Returns a logger for workflow code that is muted during replay and on shadows. */
-  public static Logger logger(RunContext context) {
-    Logger logger = LoggerFactory.getLogger("workflow." + context.workflowType());
+  public static Logger logger(String workflowType, BooleanSupplier isLive) {
+    Logger logger = LoggerFactory.getLogger("workflow." + workflowType);
     return (Logger)
         Proxy.newProxyInstance(
             Logger.class.getClassLoader(),
@@ -41,7 +41,7 @@ public final class WorkflowLog {
             (proxy, method, arguments) -> {
               // Every logging method returns either void or a fluent builder.
               boolean builds = method.getReturnType() == LoggingEventBuilder.class;
-              if ((builds || method.getReturnType() == void.class) && !context.branch().journal().isLive()) {
+              if ((builds || method.getReturnType() == void.class) && !isLive.getAsBoolean()) {
                 return builds ? NOPLoggingEventBuilder.singleton() : null;
               }
               try {

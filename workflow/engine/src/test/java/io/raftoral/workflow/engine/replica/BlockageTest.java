@@ -7,7 +7,6 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.GroupClockTest;
-import io.raftoral.workflow.engine.lifecycle.Watchdog;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -8,13 +8,15 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
-import io.raftoral.workflow.engine.state.codec.OrderedFieldWriter;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.StepCodec;
+import io.raftoral.workflow.engine.state.codec.OrderedFieldWriter;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -66,7 +68,7 @@ public final class Applier {
     this.keys = keys;
     writer = new StateWriter(keys, store, ids);
     signals = new Signals(writer);
-    queues = new QueueState(writer, signals);
+    queues = new QueueState(writer, (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
     load();
@@ -102,7 +104,7 @@ public final class Applier {
   }
 
   /** Returns the group-wide metadata. */
-  public Meta meta() {
+  public GroupMetadata meta() {
     return writer.meta;
   }
 
@@ -315,7 +317,7 @@ public final class Applier {
     OpenRun run = writer.openRun(c.slot(), c.run());
     List<Outcome> outcomes = new ArrayList<>(c.outcomes().size());
     for (ByteString outcome : c.outcomes()) {
-      outcomes.add(Outcome.decode(outcome));
+      outcomes.add(OutcomeCodec.decode(outcome));
     }
     Applied.@Nullable RejectionReason violation = checkFenceAndChain(run, c.branch(), c.author(), c.base(), c.first());
     if (violation == null && run != null) {
@@ -539,68 +541,5 @@ public final class Applier {
       }
     }
     return null;
-  }
-
-  /**
-   * The group-wide metadata, written in the same batch as the changes that it describes.
-   *
-   * @param format the group's {@link Format}
-   * @param applied the last log entry that the state contains
-   * @param clockMs the group's clock: the latest time in any applied command. Never decreases
-   * @param nextRun the number of the next run
-   * @param openRuns the number of runs that have not ended
-   * @param endedRuns the number of finished runs that are retained
-   * @param asleepRuns the number of open runs that are sleeping
-   * @param clusterId distinguishes the cluster from others with the same name; empty in format 1
-   */
-  public record Meta(
-      int format, SnapshotMetadata applied, long clockMs, long nextRun, long openRuns, long endedRuns, long asleepRuns,
-      String clusterId) {
-    public static final Meta EMPTY = new Meta(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
-
-    Meta withApplied(SnapshotMetadata changed) {
-      return new Meta(format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
-    }
-
-    /** Advances the group's clock, which stays monotonic even if leaders' clocks differ or go backwards. */
-    Meta withClockAdvanced(long timeMs) {
-      return timeMs <= clockMs
-          ? this
-          : new Meta(format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
-    }
-
-    /** Counts a new open run, which takes the next run number. */
-    public Meta withRunStarted() {
-      return new Meta(format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
-    }
-
-    /** Adds these differences to the run counts. */
-    public Meta plusRuns(long open, long ended, long asleep) {
-      return new Meta(
-          format, applied, clockMs, nextRun, openRuns + open, endedRuns + ended, asleepRuns + asleep, clusterId);
-    }
-
-    /** Raises the format, and sets the cluster ID if there is none yet. */
-    public Meta withFormat(int higher, String id) {
-      return new Meta(
-          higher, applied, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId.isEmpty() ? id : clusterId);
-    }
-
-    /**
-     * Returns the metadata for a cluster that is restored from a backup of this state.
-     *
-     * @param otherId replaces the cluster ID, if there is one; null to keep it
-     */
-    public Meta forRestoredCluster(ConfState members, @Nullable String otherId) {
-      return new Meta(
-          format,
-          new SnapshotMetadata(applied.index(), applied.term(), members),
-          clockMs,
-          nextRun,
-          openRuns,
-          endedRuns,
-          asleepRuns,
-          otherId == null || clusterId.isEmpty() ? clusterId : otherId);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -57,7 +58,7 @@ final class RunTimeouts {
   long restartDeadlineMs(Origin origin, Command.Restart restart) {
     long delayLeftMs = 0;
     List<ByteString> main = origin.delayMs() == 0 ? List.of() : restart.prefixes().getFirst().outcomes();
-    if (!main.isEmpty() && Outcome.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
+    if (!main.isEmpty() && OutcomeCodec.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
       delayLeftMs = Math.max(0, delay.deadlineMs() - writer.clockMs());
     }
     return writer.deadlineMs(origin.timeoutMs(), delayLeftMs);

@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.StepCodec;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -255,7 +256,7 @@ public final class Signals {
     RunInfo info = run.info;
     Author nobody = new Author(writer.entryTerm, 0);
     long position = run.branch(BranchPath.MAIN).next();
-    ByteString outcome = ByteString.copyFrom(new Outcome.Ended(status, result).encode());
+    ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
     RecordCodec.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),

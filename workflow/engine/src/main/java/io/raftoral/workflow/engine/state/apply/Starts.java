@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.codec.StepCodec;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -248,7 +249,7 @@ final class Starts {
       ByteString encoded = part.outcomes().get(i);
       long timeMs = i < part.timesMs().size() ? part.timesMs().get(i) : writer.clockMs();
       long position = head.next();
-      Outcome outcome = Outcome.decode(encoded);
+      Outcome outcome = OutcomeCodec.decode(encoded);
       RecordCodec.put(
           writer.batch,
           writer.keys.journal(info.slot(), info.run(), part.branch(), position),

@@ -1,12 +1,13 @@
 package io.raftoral.workflow.engine.state.codec;
 
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 
 /**
  * The layout of a group's keys in the state store. All numbers are big-endian.
@@ -32,7 +33,7 @@ import java.util.zip.CRC32C;
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
  * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
- * group:8 0xFFFF 'M'                                           Meta
+ * group:8 0xFFFF 'M'                                           GroupMetadata
  * group:8 0xFFFF 'N' node:8                                    Announce: the node's workflow types
  * group:8 0xFFFF 'P'                                           Roster
  * group:8 0xFFFF 'Q' queue's name                              Queue
@@ -45,7 +46,7 @@ import java.util.zip.CRC32C;
  */
 public final class KeyLayout {
   /** The number of slots. */
-  public static final int SLOTS = 4096;
+  public static final int SLOTS = OwnerTable.SLOTS;
 
   private static final int GROUP_SLOT = 0xFFFF;
   private static final int SLOT_PREFIX_BYTES = Long.BYTES + Short.BYTES;
@@ -93,13 +94,6 @@ public final class KeyLayout {
   public KeyLayout(long group) {
     this.group = group;
     this.prefix = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
-  }
-
-  /** Returns the slot of a workflow ID. */
-  public static int slot(String workflowId) {
-    CRC32C hash = new CRC32C();
-    hash.update(bytes(workflowId));
-    return (int) (hash.getValue() % SLOTS);
   }
 
   // --------------------------------------------------------------------------------------------- group keys
@@ -482,5 +476,10 @@ public final class KeyLayout {
 
   private static String decodeString(byte[] key, int from) {
     return new String(key, from, key.length - from, StandardCharsets.UTF_8);
+  }
+
+  /** Returns the slot of a workflow ID. */
+  public static int slot(String workflowId) {
+    return OwnerTable.hashSlot(workflowId);
   }
 }

@@ -1,8 +1,7 @@
 package io.raftoral.workflow.engine.state.codec;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout.Range;
-import io.raftoral.workflow.engine.state.queue.EffectPermit;
-import io.raftoral.workflow.engine.state.queue.ParkedWaiters;
+import io.raftoral.workflow.wire.Holder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -24,6 +23,9 @@ import java.nio.charset.StandardCharsets;
  * {@link RecordPage}s. Other per-key queues are not, because two of their records would rarely share a page.
  */
 public final class QueueKeys {
+  /** The placeholder process that holds all parked waiters. It sends no heartbeats and never times out. */
+  public static final Holder PARKED_HOLDER = Holder.NOBODY;
+
   private static final byte TICKET = 1;
   private static final byte KEY_QUEUE = 2;
   private static final byte POSITION = 3;
@@ -117,9 +119,9 @@ public final class QueueKeys {
     return new Range(permit(new byte[3 * Long.BYTES]), newKey(DEDUPLICATION, 0).array());
   }
 
-  /** Returns the range of the permits that sleeping runs have yet to {@linkplain KeptTurns claim}. */
+  /** Returns the range of the permits that sleeping runs have yet to claim. */
   public Range parkedPermits() {
-    return new Range(permit(EffectPermit.ref(ParkedWaiters.PARKED_HOLDER, 0)), permit(EffectPermit.ref(ParkedWaiters.PARKED_HOLDER, -1)));
+    return new Range(permit(effectRef(PARKED_HOLDER, 0)), permit(effectRef(PARKED_HOLDER, -1)));
   }
 
   /** Returns the range of all permits: those of runs, then those of side effects. */
@@ -138,5 +140,10 @@ public final class QueueKeys {
 
   private static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the reference by which a queue identifies a permit request of a side effect. */
+  public static byte[] effectRef(Holder holder, long number) {
+    return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
   }
 }

@@ -11,10 +11,9 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.apply.Applier.Meta;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -61,7 +60,7 @@ public final class RecordCodec {
 
   // ------------------------------------------------------------------------------------------ group records
 
-  public static byte[] meta(Meta meta) {
+  public static byte[] meta(GroupMetadata meta) {
     ConfState members = meta.applied().confState();
     return WorkflowProto.Meta.newBuilder()
         .setFormat(meta.format())
@@ -84,7 +83,7 @@ public final class RecordCodec {
         .toByteArray();
   }
 
-  public static Meta meta(byte[] bytes) {
+  public static GroupMetadata meta(byte[] bytes) {
     WorkflowProto.Meta meta = parse(WorkflowProto.Meta.parser(), bytes);
     if (meta.getFormat() < Format.FIRST || meta.getFormat() > Format.NEWEST) {
       throw new UnknownCommandException(
@@ -98,7 +97,7 @@ public final class RecordCodec {
             members.getVotersOutgoingList(),
             members.getLearnersNextList(),
             members.getAutoLeave());
-    return new Meta(
+    return new GroupMetadata(
         meta.getFormat(),
         new SnapshotMetadata(meta.getAppliedIndex(), meta.getAppliedTerm(), confState),
         meta.getClockMs(),
@@ -347,7 +346,7 @@ public final class RecordCodec {
       ByteString outcome = record.getOutcome((int) (position - first));
       entries.add(
           new JournalEntry(
-              position, decodeAuthor(record.getBy()), record.getTimeMs(), Outcome.decode(outcome), outcome.size()));
+              position, decodeAuthor(record.getBy()), record.getTimeMs(), OutcomeCodec.decode(outcome), outcome.size()));
     }
     return entries;
   }
@@ -508,5 +507,10 @@ public final class RecordCodec {
       case ON_PARENT_CLOSE_ABANDON -> ParentClosePolicy.ABANDON;
       case UNRECOGNIZED -> throw new UnknownCommandException("what happens to a child");
     };
+  }
+
+  /** Returns the token that identifies a queue's configuration, for optimistic concurrency control. */
+  public static String queueRevision(long createdMs, long changes) {
+    return Long.toString(createdMs, Character.MAX_RADIX) + "-" + changes;
   }
 }

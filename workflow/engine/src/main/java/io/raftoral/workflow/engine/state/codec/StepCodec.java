@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
-import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Result;
@@ -208,7 +207,7 @@ public final class StepCodec {
    * @param stepped the run after these outcomes if they are a plain step, which does not rewrite its head; otherwise
    *     null
    */
-  public static OrderedFieldWriter journalRecord(Author author, long timeMs, List<ByteString> outcomes, @Nullable OpenRun stepped) {
+  public static OrderedFieldWriter journalRecord(Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters stepped) {
     return OrderedFieldWriter.measure(
         out -> {
           writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
@@ -261,5 +260,12 @@ public final class StepCodec {
     Result value = in.hasLengthDelimited(WorkflowProto.Result.VALUE_FIELD_NUMBER) ? new Result.Value(in.readBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER)) : null;
     in.endMessage(outer);
     return value;
+  }
+
+  /** The counters of a run that a plain step stores in its journal record instead of the head. */
+  public interface RunCounters {
+    long checkpoints();
+
+    long revision();
   }
 }

@@ -4,7 +4,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
-import io.raftoral.workflow.engine.state.queue.LiveQueue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Result;
@@ -89,12 +88,12 @@ public sealed interface Applied {
     public static final long UNCONFIRMED_TIMEOUT_MS = 2_000;
 
     public static HolderHeartbeat of(Holder holder, long seenMs, long keptMs, long unconfirmedSinceMs) {
-      return new HolderHeartbeat(holder, seenMs, keptMs, unconfirmedSinceMs == LiveQueue.NEVER ? LiveQueue.NEVER : unconfirmedSinceMs + UNCONFIRMED_TIMEOUT_MS);
+      return new HolderHeartbeat(holder, seenMs, keptMs, unconfirmedSinceMs == RunHead.NEVER ? RunHead.NEVER : unconfirmedSinceMs + UNCONFIRMED_TIMEOUT_MS);
     }
 
     /** Returns when the process next loses permits, unless a heartbeat arrives first. */
     public long expiryMs() {
-      return unconfirmedExpiryMs != LiveQueue.NEVER || timeoutMs == LiveQueue.NEVER ? unconfirmedExpiryMs : lastHeartbeatMs + timeoutMs;
+      return unconfirmedExpiryMs != RunHead.NEVER || timeoutMs == RunHead.NEVER ? unconfirmedExpiryMs : lastHeartbeatMs + timeoutMs;
     }
 
     /**
@@ -102,7 +101,7 @@ public sealed interface Applied {
      * without a leader, so every process gets additional time.
      */
     public long expiryMs(long leaderSinceMs) {
-      return Math.max(expiryMs(), leaderSinceMs + (unconfirmedExpiryMs == LiveQueue.NEVER ? timeoutMs / 2 : UNCONFIRMED_TIMEOUT_MS));
+      return Math.max(expiryMs(), leaderSinceMs + (unconfirmedExpiryMs == RunHead.NEVER ? timeoutMs / 2 : UNCONFIRMED_TIMEOUT_MS));
     }
   }
 

@@ -2,10 +2,9 @@ package io.raftoral.workflow.engine.state.model;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +36,7 @@ public final class OwnerTable {
   public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
 
   /** The number of slots for workflow IDs. */
-  public static final int SLOTS = KeyLayout.SLOTS;
+  public static final int SLOTS = 4096;
 
   /** The number of dedicated slots of a type that not every node can execute. */
   public static final int SLOTS_PER_TYPE = 16;
@@ -118,7 +118,7 @@ public final class OwnerTable {
 
   /** Returns the slot that determines the owner of a run that starts now. */
   public int slot(String workflowId, String type, int version) {
-    int slot = KeyLayout.slot(workflowId);
+    int slot = hashSlot(workflowId);
     int typeIndex = types.isEmpty() ? -1 : types.indexOf(new TypeVersion(type, version));
     return typeIndex < 0 ? slot : SLOTS + typeIndex * SLOTS_PER_TYPE + slot % SLOTS_PER_TYPE;
   }
@@ -228,7 +228,7 @@ public final class OwnerTable {
     List<Holder> distinct = new ArrayList<>(owners());
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
     distinct.forEach(holder -> out.addHolders(holder.encode()));
-    types.forEach(type -> out.addTypes(RecordCodec.type(type)));
+    types.forEach(type -> out.addTypes(WorkflowProto.TypeVersion.newBuilder().setType(type.type()).setVersion(type.version())));
     out.setMarked(ByteString.copyFrom(marked.toByteArray()));
     int from = 0;
     while (from < owners.length) {
@@ -247,7 +247,7 @@ public final class OwnerTable {
   }
 
   public static OwnerTable decode(WorkflowProto.Owners in) {
-    List<TypeVersion> types = in.getTypesList().stream().map(RecordCodec::type).toList();
+    List<TypeVersion> types = in.getTypesList().stream().map(type -> new TypeVersion(type.getType(), type.getVersion())).toList();
     int slots = SLOTS + types.size() * SLOTS_PER_TYPE;
     Holder[] holders = new Holder[slots];
     long[] epochs = new long[slots];
@@ -283,5 +283,12 @@ public final class OwnerTable {
   @Override
   public String toString() {
     return "owners " + version + " " + shares();
+  }
+
+  /** Returns the slot to which a workflow ID hashes. */
+  public static int hashSlot(String workflowId) {
+    CRC32C hash = new CRC32C();
+    hash.update(workflowId.getBytes(StandardCharsets.UTF_8));
+    return (int) (hash.getValue() % SLOTS);
   }
 }

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.queue;
 
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Holder;
@@ -69,7 +70,7 @@ public final class EffectPermit {
 
   /** Whether this is a {@linkplain KeptTurns parked waiter}. */
   boolean isParked() {
-    return holder.equals(ParkedWaiters.PARKED_HOLDER);
+    return holder.equals(QueueKeys.PARKED_HOLDER);
   }
 
   /** Whether the permit was granted by a queue that has since been deleted, and possibly recreated. */
@@ -88,11 +89,7 @@ public final class EffectPermit {
   // --------------------------------------------------------------------------- references stored in queues
 
   byte[] ref() {
-    return ref(holder, number);
-  }
-
-  public static byte[] ref(Holder holder, long number) {
-    return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
+    return QueueKeys.effectRef(holder, number);
   }
 
   static Holder holder(byte[] ref) {

@@ -5,7 +5,9 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.engine.state.model.RecentStarts;
 import io.raftoral.workflow.engine.state.store.UnflushedRecords;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.nio.charset.StandardCharsets;
@@ -173,16 +175,11 @@ public final class LiveQueue {
 
   // ------------------------------------------------------------------------------------------- revisions
 
-  /** Returns the token that identifies a queue's configuration, for optimistic concurrency control. */
-  public static String revision(long createdMs, long changes) {
-    return Long.toString(createdMs, Character.MAX_RADIX) + "-" + changes;
-  }
-
   /**
    * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision always matches.
    */
   static boolean matchesRevision(String seen, @Nullable LiveQueue queue) {
-    return seen.isEmpty() || seen.equals(queue == null ? Queues.NO_QUEUE : revision(queue.createdMs, queue.changes));
+    return seen.isEmpty() || seen.equals(queue == null ? Queues.NO_QUEUE : RecordCodec.queueRevision(queue.createdMs, queue.changes));
   }
 
   /** Advances the revision after a configuration change. */

@@ -7,7 +7,6 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.queue.PermitHolders.HolderState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,15 +16,12 @@ import org.jspecify.annotations.Nullable;
  * than to a process. They use no memory, and a node failure or slot handoff neither wakes the runs nor loses their
  * positions.
  *
- * <p>When a run goes to sleep, its permit requests move to {@link #PARKED_HOLDER} and keep their tickets. When one is
+ * <p>When a run goes to sleep, its permit requests move to {@link QueueKeys#PARKED_HOLDER} and keep their tickets. When one is
  * dispatched, the queue counts the permit as held and wakes the run. The run's owner then replays up to the effect and
  * requests a permit. That request {@linkplain #claim claims} the permit, or the ticket if something else woke the run.
  * No effect runs under an unclaimed permit, so it can be revoked at any time.
  */
 public final class ParkedWaiters {
-  /** The placeholder process that holds all parked waiters. It sends no heartbeats and never times out. */
-  public static final Holder PARKED_HOLDER = Holder.NOBODY;
-
   /**
    * How long a granted permit waits to be claimed. The run must first replay its journal, possibly on a new owner.
    * Part of the state machine.
@@ -48,14 +44,14 @@ public final class ParkedWaiters {
    * Parks a process's waiting requests for a run that is going to sleep. The run must have no other parked waiters.
    */
   void park(OpenRun run, HolderState requester, List<EffectPermit> waiting) {
-    HolderState known = holders.find(PARKED_HOLDER);
-    HolderState sleepers = known != null ? known : holders.add(PARKED_HOLDER);
+    HolderState known = holders.find(QueueKeys.PARKED_HOLDER);
+    HolderState sleepers = known != null ? known : holders.add(QueueKeys.PARKED_HOLDER);
     // Use this run's reference: another run may have made the request and passed it on.
     Command.RunRef ref = new Command.RunRef(run.info.run(), run.info.slot());
     List<Long> numbers = new ArrayList<>(waiting.size());
     for (EffectPermit place : waiting) {
       long number = holders.allocateParkedNumber(sleepers);
-      move(place, requester, place.copyFor(PARKED_HOLDER, number, ref), sleepers);
+      move(place, requester, place.copyFor(QueueKeys.PARKED_HOLDER, number, ref), sleepers);
       numbers.add(number);
     }
     run.parkedWaiters(numbers);
@@ -63,7 +59,7 @@ public final class ParkedWaiters {
 
   /** Returns the parked waiter that matches a permit request, or null if the run has none for that effect. */
   @Nullable EffectPermit find(Command.RequestPermit request) {
-    HolderState sleepers = holders.find(PARKED_HOLDER);
+    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     OpenRun run = sleepers == null ? null : writer.openRun(request.run().slot(), request.run().run());
     // A request from a sleeping run is stale: nothing is waiting for the response.
     if (sleepers == null || run == null || run.isAsleep()) {
@@ -80,7 +76,7 @@ public final class ParkedWaiters {
 
   /** Transfers a parked waiter to a process under the number of its request, and returns the transferred permit. */
   EffectPermit claim(EffectPermit parked, HolderState requester, long number) {
-    HolderState sleepers = holders.find(PARKED_HOLDER);
+    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     if (sleepers == null) {
       throw new IllegalStateException("cannot claim parked waiter " + parked.number + ": no waiters are parked");
     }

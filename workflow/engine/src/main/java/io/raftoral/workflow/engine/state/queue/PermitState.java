@@ -83,7 +83,7 @@ public final class PermitState {
 
   public void revokeExpired(Command.RevokePermits l) {
     for (Holder holder : l.holders()) {
-      if (holder.equals(ParkedWaiters.PARKED_HOLDER)) {
+      if (holder.equals(QueueKeys.PARKED_HOLDER)) {
         revokeUnclaimed();
       } else {
         revokeExpired(holder);
@@ -96,7 +96,7 @@ public final class PermitState {
     List<ParkedWaiters.Unclaimed> all = parked.unclaimed();
     List<ParkedWaiters.Unclaimed> overdue = all.stream().filter(ParkedWaiters.Unclaimed::isOverdue).toList();
     overdue.forEach(permit -> releaseParked(permit.number()));
-    HolderState sleepers = holders.find(ParkedWaiters.PARKED_HOLDER);
+    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     if (sleepers != null && overdue.size() < QueueState.MAX_WAITERS_PER_COMMAND) {
       holders.recordUnclaimedCheck(sleepers, overdue.size() < all.size());
     }
@@ -207,7 +207,7 @@ public final class PermitState {
 
   /** Removes a parked waiter, and releases its permit if it has been granted one. */
   void releaseParked(long number) {
-    HolderState sleepers = holders.find(ParkedWaiters.PARKED_HOLDER);
+    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     if (sleepers != null && release(sleepers, number)) {
       holders.reduceRequestCount(sleepers, 1);
     }

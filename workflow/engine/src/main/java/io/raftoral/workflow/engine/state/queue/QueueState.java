@@ -3,8 +3,6 @@ package io.raftoral.workflow.engine.state.queue;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.apply.Signals;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
@@ -23,6 +21,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +49,7 @@ public final class QueueState {
   public static final int MAX_WAITERS_PER_COMMAND = 500;
 
   private final StateWriter writer;
-  private final Signals signals;
+  private final BiConsumer<OpenRun, String> terminateRun;
   private final ConcurrencyKeyTable keys;
   private final QueueScheduler scheduler;
   private final PermitState permits;
@@ -65,9 +64,9 @@ public final class QueueState {
   /** How many more waiters the current command may dispatch or purge. */
   private int remainingBudget;
 
-  public QueueState(StateWriter writer, Signals signals) {
+  public QueueState(StateWriter writer, BiConsumer<OpenRun, String> terminateRun) {
     this.writer = writer;
-    this.signals = signals;
+    this.terminateRun = terminateRun;
     keys = new ConcurrencyKeyTable(writer);
     scheduler = new QueueScheduler(writer, keys);
     permits = new PermitState(writer, this, scheduler);
@@ -397,7 +396,7 @@ public final class QueueState {
     }
     queue.setFirstTicket(first[0]);
     if (QueueKeys.isRun(ref[0])) {
-      signals.endAndCloseChildren(requireOpenRun(ref[0]), RunStatus.TERMINATED, "queue " + queue.name + " was purged");
+      terminateRun.accept(requireOpenRun(ref[0]), "queue " + queue.name + " was purged");
       releaseEndedRuns();
     } else {
       permits.rejectPurged(ref[0]);

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ public final class ExpiryScan {
 
   /** A counter that grows by one for each run that finishes, and does not shrink when runs are deleted. */
   public long finishedRuns() {
-    Applier.Meta meta = reader.storedMeta();
+    GroupMetadata meta = reader.storedMeta();
     return meta.nextRun() - meta.openRuns();
   }
 

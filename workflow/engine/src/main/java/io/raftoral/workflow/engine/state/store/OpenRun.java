@@ -5,6 +5,7 @@ import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. */
-public final class OpenRun {
+public final class OpenRun implements StepCodec.RunCounters {
   private static final long NOT_INDEXED = -2;
   private static final long BASE_BYTES = 512;
   private static final long BRANCH_BYTES = 160;
@@ -143,6 +144,7 @@ public final class OpenRun {
   }
 
   /** The number of changes that have been applied to the run. */
+  @Override
   public long revision() {
     return revision;
   }
@@ -224,6 +226,7 @@ public final class OpenRun {
     mayHaveChildren = true;
   }
 
+  @Override
   public long checkpoints() {
     return checkpoints;
   }

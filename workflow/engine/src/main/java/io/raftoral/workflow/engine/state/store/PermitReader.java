@@ -3,11 +3,11 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.ParkedWaiters;
 import io.raftoral.workflow.wire.QueueCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ public final class PermitReader {
   public List<QueueEntry> effectEntries(RunHead head) {
     List<QueueEntry> entries = new ArrayList<>();
     for (long turn : head.parkedWaiters()) {
-      byte[] stored = reader.get(reader.keys.permitRequest(ParkedWaiters.PARKED_HOLDER, turn));
+      byte[] stored = reader.get(reader.keys.permitRequest(QueueKeys.PARKED_HOLDER, turn));
       if (stored != null) {
         entries.add(QueueCodec.decode(RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
       }

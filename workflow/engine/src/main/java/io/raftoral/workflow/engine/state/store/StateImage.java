@@ -6,9 +6,9 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
-import io.raftoral.workflow.engine.state.apply.Applier.Meta;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
@@ -187,7 +187,7 @@ public final class StateImage {
                 OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), value)).forRestoredCluster(NewCluster.FENCING_TOKEN_GAP).encode().toByteArray();
           }
           if (Arrays.equals(key, meta)) {
-            Meta own = RecordCodec.meta(value);
+            GroupMetadata own = RecordCodec.meta(value);
             if (newCluster != null) {
               own = own.forRestoredCluster(newCluster.members(), newCluster.clusterId());
               value = RecordCodec.meta(own);

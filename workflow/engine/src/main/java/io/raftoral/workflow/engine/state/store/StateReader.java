@@ -10,26 +10,24 @@ import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
-import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.PermitReuse;
+import io.raftoral.workflow.engine.state.model.RecentStarts;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.EffectPermit;
-import io.raftoral.workflow.engine.state.queue.LiveQueue;
-import io.raftoral.workflow.engine.state.queue.RecentStarts;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
@@ -97,9 +95,9 @@ public sealed class StateReader permits StateWriter {
   }
 
   /** Returns the group's metadata and counters as of the last written batch. */
-  final Applier.Meta storedMeta() {
+  final GroupMetadata storedMeta() {
     byte[] stored = get(keys.meta());
-    return stored == null ? Applier.Meta.EMPTY : RecordCodec.meta(stored);
+    return stored == null ? GroupMetadata.EMPTY : RecordCodec.meta(stored);
   }
 
   /** The number that the next run will get. */
@@ -109,7 +107,7 @@ public sealed class StateReader permits StateWriter {
 
   /** How many runs the state holds, open and finished. */
   public long storedRunCount() {
-    Applier.Meta meta = storedMeta();
+    GroupMetadata meta = storedMeta();
     return meta.openRuns() + meta.endedRuns();
   }
 
@@ -715,7 +713,7 @@ public sealed class StateReader permits StateWriter {
         first.isEmpty() ? null : first.getFirst().since(),
         places,
         waits,
-        LiveQueue.revision(queue.getCreatedMs(), queue.getChanges()));
+        RecordCodec.queueRevision(queue.getCreatedMs(), queue.getChanges()));
   }
 
   /** Returns the first waiters of a queue, in arrival order. */
@@ -782,7 +780,7 @@ public sealed class StateReader permits StateWriter {
         keys.permitHolders(),
         (key, value) -> {
           WorkflowProto.PlaceHolder held = RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
-          long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : LiveQueue.NEVER;
+          long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : RunHead.NEVER;
           holders.add(Applied.HolderHeartbeat.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
         });
     return holders;
@@ -794,8 +792,9 @@ public sealed class StateReader permits StateWriter {
     forEach(
         keys.permitRequests(holder),
         (key, value) -> {
-          EffectPermit place = EffectPermit.decodeRequest(holder, QueueKeys.trailingNumber(key), value);
-          asked.put(place.number, new Applied.PermitDecision(holder, place.number, place.granted, PermitReuse.NONE, place.minHeartbeatMs));
+          long number = QueueKeys.trailingNumber(key);
+          WorkflowProto.AskedPlace request = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), value);
+          asked.put(number, new Applied.PermitDecision(holder, number, request.getGiven(), PermitReuse.NONE, request.getHeardFromMs()));
         });
     return asked;
   }

@@ -3,12 +3,12 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.engine.state.apply.Applier.Meta;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -112,7 +112,7 @@ public final class StateWriter extends StateReader {
   /** The Raft term of the entry being applied. */
   public long entryTerm;
 
-  public Meta meta = Meta.EMPTY;
+  public GroupMetadata meta = GroupMetadata.EMPTY;
 
   public OwnerTable owners = OwnerTable.NONE;
 
@@ -126,9 +126,9 @@ public final class StateWriter extends StateReader {
   /** Reloads the in-memory state from the store and clears the caches. */
   public void load() {
     byte[] stored = store.get(keys.meta());
-    meta = stored == null ? Meta.EMPTY : RecordCodec.meta(stored);
+    meta = stored == null ? GroupMetadata.EMPTY : RecordCodec.meta(stored);
     owners = owners();
-    if (meta.nextRun() == Meta.EMPTY.nextRun()) {
+    if (meta.nextRun() == GroupMetadata.EMPTY.nextRun()) {
       ids.markStoreEmpty();
     }
     written.clearCache();

@@ -18,6 +18,7 @@ import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -68,7 +69,7 @@ class ApplierTest {
   private static Command.Checkpoint checkpoint(RunInfo run, Author by, long base, long first, Outcome... outcomes) {
     List<ByteString> encoded = new ArrayList<>();
     for (Outcome outcome : outcomes) {
-      encoded.add(ByteString.copyFrom(outcome.encode()));
+      encoded.add(ByteString.copyFrom(OutcomeCodec.encode(outcome)));
     }
     return new Command.Checkpoint(200, run.run(), run.slot(), BranchPath.MAIN, by, base, first, encoded);
   }
@@ -350,7 +351,7 @@ class ApplierTest {
   void branchesHaveChainsOfTheirOwn() {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(2, 1)));
-    ByteString outcome = ByteString.copyFrom(assign("a", "1").encode());
+    ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
     Command first = new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome));
     apply(1, checkpoint(run, FIRST, 0, 1, assign("m", "1")));
     assertThat(apply(1, first).getFirst()).as("nobody has forked it yet").isInstanceOf(Applied.Rejected.class);
@@ -395,7 +396,7 @@ class ApplierTest {
   void pagesOfAJournalThatGrowsLackNothing() {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(1, 1)));
-    ByteString outcome = ByteString.copyFrom(assign("a", "1").encode());
+    ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
     apply(1, checkpoint(run, FIRST, 0, 1, new Outcome.Forked(Outcome.Join.ALL, 2), assign("m", "1")));
     apply(1, new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome, outcome)));
 

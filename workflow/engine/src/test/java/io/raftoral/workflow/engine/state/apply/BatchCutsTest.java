@@ -15,6 +15,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -261,7 +262,7 @@ class BatchCutsTest {
   }
 
   private static ByteString encoded(Outcome outcome) {
-    return ByteString.copyFrom(outcome.encode());
+    return ByteString.copyFrom(OutcomeCodec.encode(outcome));
   }
 
   private static ByteString assigned() {

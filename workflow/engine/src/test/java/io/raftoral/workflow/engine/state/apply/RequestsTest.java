@@ -9,6 +9,7 @@ import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -65,7 +66,7 @@ class RequestsTest {
 
   private Command.Checkpoint outcome(RunInfo run, Outcome outcome) {
     long next = reader.head(run).main().next();
-    ByteString encoded = ByteString.copyFrom(outcome.encode());
+    ByteString encoded = ByteString.copyFrom(OutcomeCodec.encode(outcome));
     return new Command.Checkpoint(
         nowMs, run.run(), run.slot(), BranchPath.MAIN, new Author(1, 1), next - 1, next, List.of(encoded));
   }

@@ -9,6 +9,7 @@ import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -41,7 +42,7 @@ class StepsTest {
 
   private static Command checkpoint(long first, Outcome... outcomes) {
     List<ByteString> encoded =
-        Stream.of(outcomes).map(outcome -> ByteString.copyFrom(outcome.encode())).toList();
+        Stream.of(outcomes).map(outcome -> ByteString.copyFrom(OutcomeCodec.encode(outcome))).toList();
     return new Command.Checkpoint(200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, first, encoded);
   }
 

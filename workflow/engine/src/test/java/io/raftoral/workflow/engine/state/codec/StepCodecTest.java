@@ -82,7 +82,7 @@ class StepCodecTest {
   }
 
   private static Outcome outcomeByProtoc(ByteString bytes) {
-    return Outcome.decode(UNKNOWN_FIELD.concat(bytes));
+    return OutcomeCodec.decode(UNKNOWN_FIELD.concat(bytes));
   }
 
   private static void isAsProtocWrites(Parser<? extends MessageLite> parser, byte[] bytes) throws InvalidProtocolBufferException {
@@ -105,7 +105,7 @@ class StepCodecTest {
   void outcomesAreWrittenAndReadAsProtocsClassesDo() throws InvalidProtocolBufferException {
     for (int i = 0; i < TRIES / 10; i++) {
       Outcome outcome = outcome();
-      byte[] bytes = outcome.encode();
+      byte[] bytes = OutcomeCodec.encode(outcome);
 
       isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
       assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
@@ -161,10 +161,10 @@ class StepCodecTest {
         read++;
         assertThat(command).isEqualTo(commandByProtoc(commandBytes));
       }
-      ByteString outcomeBytes = damaged(outcome().encode());
+      ByteString outcomeBytes = damaged(OutcomeCodec.encode(outcome()));
       Outcome outcome = orRefused(StepCodec::decodeOutcome, outcomeBytes);
       if (outcome != null) {
-        assertThat(outcome.encode()).isEqualTo(outcomeByProtoc(outcomeBytes).encode());
+        assertThat(OutcomeCodec.encode(outcome)).isEqualTo(OutcomeCodec.encode(outcomeByProtoc(outcomeBytes)));
       }
     }
     assertThat(read).as("damaged commands that are commands still").isBetween(TRIES, 9 * TRIES);

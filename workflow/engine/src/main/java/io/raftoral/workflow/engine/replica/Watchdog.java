@@ -1,14 +1,10 @@
-package io.raftoral.workflow.engine.lifecycle;
+package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.base.ApplicationFrames;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -106,7 +102,7 @@ public final class Watchdog {
     }
 
     /** Whether operators see the replica as blocked. Unlike {@link #isBlocked}, it may still have its threads. */
-    boolean isReportedAsBlocked() {
+    public boolean isReportedAsBlocked() {
       return blocked != null || keyWait != null;
     }
 
@@ -148,7 +144,7 @@ public final class Watchdog {
     }
 
     /** Returns when the replica became blocked, on the group's clock. Meaningful only while it is blocked. */
-    long sinceMs() {
+    public long sinceMs() {
       return sinceMs;
     }
 
@@ -233,12 +229,12 @@ public final class Watchdog {
   }
 
   /** Returns how many replicas have diverged from their journals since the node started. */
-  long divergenceCount() {
+  public long divergenceCount() {
     return diverged.get();
   }
 
   /** Sets the callback that sends divergence reports to the leader, and passes it the buffered reports. */
-  void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
+  public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     synchronized (earlyReports) {
       divergenceReporter = reporter;
       earlyReports.forEach(reporter);
@@ -272,7 +268,7 @@ public final class Watchdog {
     }
   }
 
-  void stop() {
+  public void stop() {
     stopped = true;
   }
 
@@ -341,7 +337,7 @@ public final class Watchdog {
   }
 
   /** Returns up to {@code max} innermost frames of a stack, stopping at the first engine frame. */
-  static List<String> frames(StackTraceElement[] stack, int max) {
+  public static List<String> frames(StackTraceElement[] stack, int max) {
     List<String> frames = new ArrayList<>();
     for (StackTraceElement frame : stack) {
       if (ThreadStacks.isEngine(frame) || frames.size() == max) {

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine.state.queue;
+package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueDescription;
@@ -25,14 +25,14 @@ public final class RecentStarts {
     return starts;
   }
 
-  void encode(WorkflowProto.Queue.Builder out) {
+  public void encode(WorkflowProto.Queue.Builder out) {
     out.setLastSecond(second);
     for (long count : counts) {
       out.addBegunBySecond(count);
     }
   }
 
-  void add(long count, long nowMs) {
+  public void add(long count, long nowMs) {
     moveTo(nowMs);
     counts[0] += count;
   }

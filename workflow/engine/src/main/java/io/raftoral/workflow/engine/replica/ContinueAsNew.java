@@ -1,0 +1,26 @@
+package io.raftoral.workflow.engine.replica;
+
+/** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
+public final class ContinueAsNew extends Error {
+  private static final long serialVersionUID = 1L;
+
+  /** The new run's input, as JSON. */
+  private final transient byte[] input;
+
+  /** Whether the new run takes over this run's children. */
+  private final boolean transferChildren;
+
+  public ContinueAsNew(byte[] input, boolean children) {
+    super("the workflow continues as a new run", null, false, false);
+    this.input = input;
+    this.transferChildren = children;
+  }
+
+  public byte[] input() {
+    return input;
+  }
+
+  public boolean transfersChildren() {
+    return transferChildren;
+  }
+}

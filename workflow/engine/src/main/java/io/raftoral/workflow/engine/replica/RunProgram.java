@@ -1,0 +1,45 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.Standby;
+import io.raftoral.workflow.WorkflowContext;
+import java.lang.reflect.Type;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The workflow code of a run, as its replica sees it. The {@code operation} package implements it. */
+public interface RunProgram {
+  /** Returns an error message if the type is not registered on this node, otherwise null. */
+  @Nullable String missingCodeMessage();
+
+  /** A hash of the code, by which nodes detect whether they run the same release. */
+  int fingerprint();
+
+  /**
+   * Whether this node may lack the code without being blocked: other nodes own the run, and it only stores the
+   * journal.
+   */
+  boolean mayBeMissing();
+
+  /** Releases the large input, which must not stay in memory if the run does not start now. */
+  void dropInput();
+
+  /** The type's standby mode, which determines whether passive nodes run a shadow. */
+  Standby standby();
+
+  /**
+   * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
+   */
+  Type nextInputType(@Nullable Object input);
+
+  /** Prepares the code to run in a new incarnation. */
+  Execution newExecution(Incarnation incarnation, RunHost host);
+
+  /** One execution of the code, from its first line. */
+  interface Execution {
+    /** The context that the code sees, shared by all branches. */
+    WorkflowContext context();
+
+    /** Runs the code to its end, on the main branch's thread, and records the result. */
+    void run(BooleanSupplier timedOut);
+  }
+}
