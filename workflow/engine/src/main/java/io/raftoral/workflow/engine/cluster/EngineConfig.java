@@ -27,7 +27,7 @@ import java.util.Set;
  * @param sharing how this process takes part in owning workflows
  * @param shadowLagMs how long a shadow may delay reading new outcomes; 0 wakes it for each outcome
  * @param envelopes how stored values are wrapped, for example encrypted
- * @param busyEffects how many side effects must request a permit of one queue within 100 ms before the node reuses
+ * @param permitCacheThreshold how many side effects must request a permit of one queue within 100 ms before the node reuses
  *     permits locally
  */
 public record EngineConfig(

@@ -32,9 +32,9 @@ public final class GroupClock {
   /**
    * The clock's state at its last reading.
    *
-   * @param shownNanos the sub-millisecond remainder of {@code shownMs}
-   * @param seenNanos when the reading was taken, on the monotonic clock
-   * @param compared whether the wall clock is checked against other nodes, so that {@link #followWallClock} is called
+   * @param remainderNanos the sub-millisecond remainder of {@code shownMs}
+   * @param readAtNanos when the reading was taken, on the monotonic clock
+   * @param skewChecked whether the wall clock is checked against other nodes, so that {@link #followWallClock} is called
    *     periodically
    */
   private record Reading(

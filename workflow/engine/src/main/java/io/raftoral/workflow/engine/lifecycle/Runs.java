@@ -542,7 +542,7 @@ public final class Runs {
     return run.ownerSlot() != run.slot() && types.find(run.type(), run.version()) == null && owner != null && !owner.equals(Holder.NOBODY);
   }
 
-  /** Returns which path an open run takes at a {@code changed} call, or null if the caller must retry shortly. */
+  /** Returns which path an open run takes at a version marker, or null if the caller must retry shortly. */
   public @Nullable ChangePath probeChangePath(RunInfo run, String changeId) {
     return versionProbe.probe(run, changeId);
   }
@@ -590,7 +590,7 @@ public final class Runs {
   /**
    * Applies an operator's decision to a blocked replica.
    *
-   * @param again true to rebuild the replica from the journal; false to stop shadowing the run until this node owns it
+   * @param rebuild true to rebuild the replica from the journal; false to stop shadowing the run until this node owns it
    * @return whether the replica had a problem that the decision applies to
    */
   public boolean resolveBlocked(long run, boolean rebuild) {

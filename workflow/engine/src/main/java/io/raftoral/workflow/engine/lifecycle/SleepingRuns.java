@@ -110,7 +110,7 @@ public final class SleepingRuns implements SleepScheduler {
   /**
    * Processes one batch of a sweep.
    *
-   * @param left the hosts that have not been examined yet
+   * @param remaining the hosts that have not been examined yet
    * @param found whether an earlier batch found an idle run
    */
   private void sweep(Iterator<RunHost> remaining, boolean found) {
@@ -164,7 +164,7 @@ public final class SleepingRuns implements SleepScheduler {
    * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
    * @param revision the run's revision; if it changes, the run's threads have something to process
    * @param epoch the epoch under which this process owns the run
-   * @param places the permits that its effects are waiting for
+   * @param awaitedPermits the permits that its effects are waiting for
    */
   private record IdleState(long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
 

@@ -73,7 +73,7 @@ public final class Scheduler {
   /**
    * Creates a scheduler that stays idle until this node is the active leader.
    *
-   * @param admits tells whether new runs may start now
+   * @param startsAllowed tells whether new runs may start now
    */
   public Scheduler(
       EngineRuntime runtime,
