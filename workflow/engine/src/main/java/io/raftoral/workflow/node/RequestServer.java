@@ -32,8 +32,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests of in-process and network clients on any node. Commands are {@linkplain CommandAttempts routed
- * to the node that executes them}; all other requests are {@linkplain ReadRequests served locally}. Only in-process
+ * Serves the requests of in-process and network clients on any node. Commands are routed
+ * to the node that executes them; all other requests are {@linkplain ReadRequests served locally}. Only in-process
  * clients block, on their own threads.
  *
  * <p>Every request gets a response by its deadline, even if a component that it waits for fails.

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Caches queue permits so that a busy process can pass them from one side effect to the next without a command. The
  * group counts a cached permit as taken, and only one body uses it at a time, so the queue's limit still holds.
  *
- * <p>The queue {@linkplain Lending decides} how long a permit may be cached. The process periodically reports which
+ * <p>The queue decides how long a permit may be cached. The process periodically reports which
  * effect holds each permit, and releases the permits it does not need. While the queue is full, most effects wait for
  * a cached permit without sending a request: see {@link WaitingEffects}.
  *

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The side effects of this process that wait for {@linkplain LentPlaces cached permits} of one queue and priority, in
+ * The side effects of this process that wait for cached permits of one queue and priority, in
  * arrival order.
  *
  * <p>While the queue is full, most effects get their permit from the preceding effect, so a request to the group would

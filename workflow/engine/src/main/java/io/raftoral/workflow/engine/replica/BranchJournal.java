@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no proposal is in flight.
  * Otherwise outcomes are batched until that proposal is applied, the batch is full, or the thread has to wait. A
  * single assignment is therefore not delayed, and a busy workflow fills its entries, without a timer. Only the outcome
- * of an effect {@linkplain Lingering lingers briefly}, because the next outcome usually follows immediately.
+ * of an effect lingers briefly, because the next outcome usually follows immediately.
  *
  * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring leadership is resent
  * after a backoff, provided it is the only one in flight. For the journal, this is equivalent to waiting in a queue.

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * with another node's until the renewal fails.
  *
  * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the lease grants a
- * {@linkplain Mandate#grace grace period}, a lapsed lease only keeps new effects from starting; running ones are
+ * grace period, a lapsed lease only keeps new effects from starting; running ones are
  * interrupted when the grace period ends.
  *
  * <p>Locking: callers may hold a run's lock. The guard releases its own lock before it calls into runs.

@@ -128,7 +128,7 @@ public sealed interface Applied {
   record PermitsRevoked(Holder holder, List<Long> numbers) implements Applied {}
 
   /**
-   * A run that was just {@linkplain Rested put to sleep} keeps the queue positions of these permit requests, which no
+   * A run that was just put to sleep keeps the queue positions of these permit requests, which no
    * longer belong to the process.
    */
   record WaitersParked(long run, Holder holder, List<Long> numbers) implements Applied {}

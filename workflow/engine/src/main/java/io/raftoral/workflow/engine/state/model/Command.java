@@ -376,7 +376,7 @@ public sealed interface Command {
    * Requests a queue permit for a side effect that a process is about to run.
    *
    * @param number the process's sequence number for the request
-   * @param released the permits to {@linkplain ReturnPlace release} first
+   * @param released the permits to release first
    */
   record RequestPermit(long timeMs, Holder holder, long number, QueueEntry entry, RunRef run, String effect, List<Long> released) implements Command {}
 

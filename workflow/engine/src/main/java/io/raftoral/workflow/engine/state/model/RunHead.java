@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     1
  * @param release the release of the service whose code ended the run; empty while it is open, if no code ended it, and
  *     before format 3
- * @param parkedWaiters the numbers of the queue positions that its side effects have {@linkplain KeptTurns kept} since it went
+ * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it went
  *     to sleep
  */
 public record RunHead(

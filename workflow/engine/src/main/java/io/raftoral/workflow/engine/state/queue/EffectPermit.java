@@ -68,7 +68,7 @@ public final class EffectPermit {
     return moved;
   }
 
-  /** Whether this is a {@linkplain KeptTurns parked waiter}. */
+  /** Whether this is a parked waiter. */
   boolean isParked() {
     return holder.equals(QueueKeys.PARKED_HOLDER);
   }

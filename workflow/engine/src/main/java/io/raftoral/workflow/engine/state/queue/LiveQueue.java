@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The applier's in-memory state of one queue: its counters, limits, first queue positions and
- * {@linkplain LiveKeys some of its keys}. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
+ * some of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
  */
 public final class LiveQueue {
   /** The due time of a queue that needs no attention until something changes it. */
@@ -93,7 +93,7 @@ public final class LiveQueue {
   private final List<LinkedHashMap<Long, String>> cachedPositions =
       Stream.generate(() -> new LinkedHashMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
 
-  /** The queue's {@linkplain LiveKeys numbered keys}, by name. */
+  /** The queue's numbered keys, by name. */
   final Map<String, ConcurrencyKeyState> numberedKeys = new HashMap<>();
 
   /** The keys that the current batch has changed. The next field indexes the unnumbered ones by name. */

@@ -102,7 +102,7 @@ final class PermitHolders {
     update(held, held.requestCount + 1, writer.clockMs(), Math.min(keptMs, held.timeoutMs), LiveQueue.NEVER);
   }
 
-  /** Counts a new {@linkplain KeptTurns parked waiter} and returns its number. */
+  /** Counts a new parked waiter and returns its number. */
   long allocateParkedNumber(HolderState sleepers) {
     update(sleepers, sleepers.requestCount + 1, sleepers.lastHeartbeatMs, sleepers.timeoutMs, sleepers.unconfirmedSinceMs);
     return ++sleepers.lastParkedNumber;
