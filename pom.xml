@@ -132,6 +132,32 @@
       </build>
     </profile>
     <profile>
+      <!-- ./mvnw -N spotless:apply formats new and changed files. The formatter parses with the JDK that runs Maven. -->
+      <id>format</id>
+      <activation><jdk>[25,)</jdk></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.11.0</version>
+            <inherited>false</inherited>
+            <configuration>
+              <ratchetFrom>802a67b7e5b68dc61b95b55ae2eb4e101c327721</ratchetFrom>
+              <java>
+                <includes><include>**/src/*/java/**/*.java</include></includes>
+                <excludes>
+                  <exclude>**/target/**</exclude>
+                  <exclude>**/node_modules/**</exclude>
+                </excludes>
+                <googleJavaFormat><version>1.35.0</version></googleJavaFormat>
+              </java>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- ./mvnw -Pdistribution -pl cli -am package -->
       <id>distribution</id>
       <properties>
@@ -143,7 +169,6 @@
       <id>release</id>
       <properties>
         <maven.javadoc.skip>false</maven.javadoc.skip>
-        <javadoc.skip-internal>false</javadoc.skip-internal>
       </properties>
       <build>
         <plugins>
@@ -237,6 +262,7 @@
     <version.jackson>3.2.4</version.jackson>
     <version.japicmp>0.27.0</version.japicmp>
     <version.jctools>4.0.7</version.jctools>
+    <version.jetbrains-annotations>26.1.0</version.jetbrains-annotations>
     <version.jmh>1.37</version.jmh>
     <version.jqwik>1.9.3</version.jqwik>
     <version.jspecify>1.0.1</version.jspecify>
@@ -258,9 +284,10 @@
     <!-- The linter takes three quarters of the compiler's time, so tests pass it with -Dall alone. -->
     <compiler.checks.tests>-XDchecks=none</compiler.checks.tests>
 
-    <!-- -Dall and releases have Javadoc; of modules without an API only releases. -->
+    <!-- Javadoc is built with -Dall and for releases. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <javadoc.skip-internal>true</javadoc.skip-internal>
+    <!-- Maven Central requires a Javadoc jar, so modules without public API attach an empty one in this phase. -->
+    <empty-javadoc.phase>none</empty-javadoc.phase>
 
     <!-- JVM flags of the forked javac: Error Prone needs javac's internals; C1 and the serial collector halve the build. -->
     <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</surefire.jvm>
@@ -331,11 +358,14 @@
       <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${version.error-prone}</version></dependency>
       <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><version>${version.lincheck}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${version.jqwik}</version></dependency>
+      <dependency><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId><version>${version.jetbrains-annotations}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <!-- For @ApiStatus.Internal, which IDEs warn about. Not needed at run time. -->
+    <dependency><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -372,6 +402,17 @@
               </manifestEntries>
             </archive>
           </configuration>
+          <executions>
+            <execution>
+              <id>empty-javadoc</id>
+              <phase>${empty-javadoc.phase}</phase>
+              <goals><goal>jar</goal></goals>
+              <configuration>
+                <classifier>javadoc</classifier>
+                <includes><include>META-INF/LICENSE</include></includes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -545,6 +586,29 @@
           <doclint>all,-missing</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <detectOfflineLinks>false</detectOfflineLinks>
+          <!-- The public API. Every other package is marked as internal (ApiBoundaryTest). -->
+          <sourceFileIncludes>
+            <include>io/raftoral/raft/**/*.java</include>
+            <include>io/raftoral/server/*.java</include>
+            <include>io/raftoral/workflow/*.java</include>
+            <include>io/raftoral/workflow/annotation/*.java</include>
+            <include>io/raftoral/workflow/metrics/*.java</include>
+            <include>io/raftoral/workflow/tracing/*.java</include>
+            <include>io/raftoral/simulation/junit/*.java</include>
+            <include>io/raftoral/simulation/server/*.java</include>
+            <include>io/raftoral/spring/boot/*.java</include>
+            <include>io/raftoral/spring/boot/test/*.java</include>
+            <include>io/raftoral/transactions/*.java</include>
+            <include>io/raftoral/agents/*.java</include>
+            <include>io/raftoral/agents/scripted/*.java</include>
+            <include>io/raftoral/spring/ai/*.java</include>
+            <include>io/raftoral/langchain4j/*.java</include>
+          </sourceFileIncludes>
+          <sourceFileExcludes>
+            <exclude>io/raftoral/workflow/AnnotatedClasses.java</exclude>
+            <exclude>io/raftoral/workflow/*Provider.java</exclude>
+            <exclude>io/raftoral/workflow/NodeSettings.java</exclude>
+          </sourceFileExcludes>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
         </configuration>

@@ -16,7 +16,8 @@
     <module.name>io.raftoral.storage</module.name>
     <!-- Most wait for disks or for other nodes. -->
     <tests.at-once>3</tests.at-once>
-    <maven.javadoc.skip>${javadoc.skip-internal}</maven.javadoc.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-proto</artifactId></dependency>

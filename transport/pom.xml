@@ -14,7 +14,8 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.transport</module.name>
-    <maven.javadoc.skip>${javadoc.skip-internal}</maven.javadoc.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-proto</artifactId></dependency>

@@ -14,7 +14,8 @@
   <description>See workflows and put them right in a browser, and from any language by HTTP and JSON.</description>
   <properties>
     <module.name>io.raftoral.console</module.name>
-    <maven.javadoc.skip>${javadoc.skip-internal}</maven.javadoc.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>

@@ -16,7 +16,6 @@
     <module.name>io.raftoral.workflow</module.name>
     <!-- Most wait for disks or for other nodes. -->
     <tests.at-once>3</tests.at-once>
-    <maven.javadoc.skip>${javadoc.skip-internal}</maven.javadoc.skip>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId></dependency>

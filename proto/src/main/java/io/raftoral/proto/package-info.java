@@ -9,7 +9,9 @@
  *
  * <p>May depend on the records of {@code io.raftoral.raft} and on protobuf.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.proto;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

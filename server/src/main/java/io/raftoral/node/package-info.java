@@ -5,7 +5,9 @@
  * maintain the roster (member names and addresses) and change the Raft configuration. They reach the replicated state
  * through {@link io.raftoral.node.ReplicatedMembership} and know neither state machine nor request protocol.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.node;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

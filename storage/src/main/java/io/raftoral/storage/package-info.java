@@ -4,7 +4,9 @@
  * {@code .table}, RocksDB in {@code .rocksdb}, the simulator's twins in {@code .memory}. Depends on the records and the driver's ports of
  * {@code raft} alone. The layout is written down in {@code docs/storage.md}.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.storage;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -9,7 +9,9 @@
  * their codec in {@code io.raftoral.proto}, and nothing of workflows. {@code docs/transport.md} describes frames,
  * handshake, limits and refusals.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.transport;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

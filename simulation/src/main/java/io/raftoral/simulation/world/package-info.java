@@ -2,7 +2,9 @@
  * Virtual time, randomness split by name, the event queue and its hash. Depends on nothing; everything in the module stands on
  * it.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.world;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

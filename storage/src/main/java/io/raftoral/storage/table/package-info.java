@@ -3,7 +3,9 @@
  * RocksDB and the simulator's disk are such tables, so that everything above is the same code in both. Internal to the
  * module.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.storage.table;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

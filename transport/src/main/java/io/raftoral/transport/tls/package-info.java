@@ -5,7 +5,9 @@
  * <p>Nothing here knows of connections or frames. The package above asks it for engines, and checks the identity of the
  * other side against what it says of itself.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.transport.tls;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

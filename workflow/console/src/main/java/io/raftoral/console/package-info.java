@@ -6,7 +6,9 @@
  * <p>{@code web} knows requests, answers and who may; this package joins them with the client. What answers hold are records with
  * the names of {@code openapi.yaml}, beside the routes that give them.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.console;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

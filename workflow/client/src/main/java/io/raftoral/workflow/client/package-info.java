@@ -5,7 +5,9 @@
  * <p>What happens to a request: {@code RunHandle} (or another handle) makes it, {@code ProtocolClient} asks until it is answered or its
  * time is over, and {@code NetworkRequester} brings it to a node.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.client;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

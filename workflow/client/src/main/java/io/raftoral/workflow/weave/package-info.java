@@ -4,7 +4,9 @@
  * {@link io.raftoral.workflow.weave.WeaveMain} at build time, both with the same {@code ClassWeaver}. Depends on the
  * class-file helpers of {@code bytecode}, and at run time on the plain API and {@code payload}.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.weave;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

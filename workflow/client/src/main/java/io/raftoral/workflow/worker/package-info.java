@@ -5,7 +5,9 @@
  * clock and network from {@code WorkerRuntime}, so the simulator runs them unchanged. The client package depends on
  * this one.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.worker;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -7,7 +7,9 @@
  * {@code .index} the search index, and {@code .schedule} schedules and alarms. {@code .runtime} abstracts threads and
  * clocks. {@code .schedule} may depend on {@code .run}. Both may depend on {@code .state} and {@code .owners}.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

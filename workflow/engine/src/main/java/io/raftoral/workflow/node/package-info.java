@@ -14,7 +14,9 @@
  * This package may depend on all others. Only {@code metrics} depends on it; the API loads it as a service
  * ({@link io.raftoral.workflow.NodeProvider}).
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.node;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

@@ -2,7 +2,9 @@
  * What running workflows need from their node and cluster: configuration, registered types, the group's clock, the
  * right to execute, and a way to propose commands.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.cluster;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

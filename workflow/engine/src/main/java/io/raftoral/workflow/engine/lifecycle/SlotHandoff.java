@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * until the fate of the command is known.
  *
  * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots would never move.
- * A slot with a running effect is handed off when the effect has ended; see {@link EffectGuard}.
+ * A slot with a running effect is handed off when the effect has ended; see {@code EffectGuard}.
  */
 final class SlotHandoff {
   /** How long a pending handoff waits for effects to end. */

@@ -7,7 +7,9 @@
  *
  * <p>Depends on the state package and the runtime, but not on runs.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.owners;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

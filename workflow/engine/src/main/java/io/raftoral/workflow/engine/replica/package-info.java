@@ -13,7 +13,9 @@
  *   RunHost         confirms it to the thread that produced it, or publishes it to a shadow's thread
  * </pre>
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.replica;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;
