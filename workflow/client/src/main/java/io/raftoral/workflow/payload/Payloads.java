@@ -2,9 +2,11 @@ package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.PayloadException;
 import java.io.ByteArrayOutputStream;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -165,6 +168,11 @@ public final class Payloads {
    * @throws PayloadException naming the type and, if it is known, the field
    */
   public @Nullable Object decode(String what, Type type, byte[] json) {
+    return decode(() -> what, type, json);
+  }
+
+  /** Like {@link #decode(String, Type, byte[])}, for hot paths: the description is built only if it is needed. */
+  public @Nullable Object decode(Supplier<String> what, Type type, byte[] json) {
     if (type == Void.class) {
       return null;
     }
@@ -173,11 +181,11 @@ public final class Payloads {
       return plain;
     }
     if (Envelopes.isSealed(json)) {
-      throw Envelopes.unreadable(what, json);
+      throw Envelopes.unreadable(what.get(), json);
     }
     try {
       if (type instanceof Parts parts) {
-        return values(what, parts.types(), json);
+        return values(what.get(), parts.types(), json);
       }
       ObjectReader reader = reader(type);
       if (this == FIRST || !ExactNumbers.mayMatter(json)) {
@@ -187,7 +195,7 @@ public final class Payloads {
         return reader.readValue(parser);
       }
     } catch (JacksonException failed) {
-      throw new PayloadException(what + " cannot be read from its JSON: " + explain(type, failed), failed);
+      throw new PayloadException(what.get() + " cannot be read from its JSON: " + explain(type, failed), failed);
     }
   }
 
@@ -370,6 +378,8 @@ public final class Payloads {
 
   private static final long HIGHEST = ONES << 7;
 
+  private static final VarHandle EIGHT_BYTES = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+
   /** What Jackson writes for the text; null if something in it may have to be escaped or is no ASCII. */
   static byte @Nullable [] plainJson(String text) {
     byte[] latin = text.getBytes(StandardCharsets.ISO_8859_1);
@@ -392,11 +402,10 @@ public final class Payloads {
   }
 
   private static boolean isPlain(byte[] latin, int from, int to) {
-    ByteBuffer bytes = ByteBuffer.wrap(latin);
     int at = from;
     long odd = 0;
     for (; at <= to - Long.BYTES; at += Long.BYTES) {
-      odd |= odd(bytes.getLong(at));
+      odd |= odd((long) EIGHT_BYTES.get(latin, at));
     }
     for (; at < to; at++) {
       odd |= odd(ONES * (latin[at] & 0xff));

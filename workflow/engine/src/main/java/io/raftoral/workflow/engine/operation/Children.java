@@ -185,7 +185,7 @@ final class Children {
         throw failure.explain(
             new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
       }
-      return context.decodeOrThrow("child " + id, resultType, known.result());
+      return context.decodeOrThrow("child", id, resultType, known.result());
     }
 
     /** Lets the parent collect the results of several finished children without a commit between them. */

@@ -233,7 +233,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       Result result = attempt.perform();
       Attempt next = result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
       if (next == null) {
-        T value = context.decodeOrThrow("effect " + name, type, result);
+        T value = context.decodeOrThrow("effect", name, type, result);
         if (!attempt.ranHere) {
           runNoOp(value);
         }

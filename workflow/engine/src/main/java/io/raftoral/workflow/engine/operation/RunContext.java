@@ -393,7 +393,7 @@ public final class RunContext implements RunOfFormat {
               return new Outcome.Computed(name, result);
             });
     if (outcome instanceof Outcome.Computed computed) {
-      return decodeOrThrow("computation " + name, type, computed.result());
+      return decodeOrThrow("computation", name, type, computed.result());
     }
     throw new IllegalStateException("not the outcome of a computation: " + outcome);
   }
@@ -487,16 +487,16 @@ public final class RunContext implements RunOfFormat {
 
   /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // written as T; null only if T may be
-  <T extends @Nullable Object> T decodeOrThrow(String what, Type type, Result result) {
+  <T extends @Nullable Object> T decodeOrThrow(String kind, String name, Type type, Result result) {
     return switch (result) {
       case Result.Value v -> {
         incarnation.chargeJsonBytes(v.json().length);
-        yield (T) payloads.decode("the outcome of " + what, type, v.json());
+        yield (T) payloads.decode(() -> "the outcome of " + kind + " " + name, type, v.json());
       }
-      case Result.Failure f -> throw toException(what, f);
+      case Result.Failure f -> throw toException(kind + " " + name, f);
       case Result.Unknown u ->
           throw new OutcomeUnknownException(
-              what + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
+              kind + " " + name + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
     };
   }
 

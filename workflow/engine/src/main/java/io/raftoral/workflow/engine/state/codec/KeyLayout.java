@@ -85,6 +85,9 @@ public final class KeyLayout {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   public record Range(byte[] from, byte[] to) {}
 
+  /** The encoded path of the main branch, which is part of almost every journal key. */
+  private static final byte[] MAIN_PATH = {0};
+
   private final long group;
 
   /** The prefix of all of the group's keys. */
@@ -465,7 +468,11 @@ public final class KeyLayout {
     return slotKey(slot, RUN, Long.BYTES + 1 + extraBytes).putLong(run).put(part);
   }
 
+  /** Returns a branch's depth and path. The caller must not modify the array. */
   private static byte[] path(BranchPath branch) {
+    if (branch.path().isEmpty()) {
+      return MAIN_PATH;
+    }
     byte[] path = branch.encode();
     return ByteBuffer.allocate(1 + path.length).put((byte) branch.path().size()).put(path).array();
   }
