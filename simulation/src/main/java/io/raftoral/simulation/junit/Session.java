@@ -35,6 +35,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -157,7 +159,11 @@ final class Session {
     Map<Integer, List<WorkflowType<?, ?>>> previous = new TreeMap<>();
     nodes.forEach(node -> previous.put(node, setup.typesOf(node)));
     rollbacks.push(previous);
-    nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), changed)));
+    if (Set.copyOf(nodes).size() == size) {
+      setup.rollingOut.clear();
+    }
+    List<WorkflowType<?, ?>> build = Setup.forEveryNode(changed).<WorkflowType<?, ?>>map(setup::assignFingerprint).toList();
+    nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), build)));
   }
 
   /** Undoes the most recent deployment that has not been undone. */
@@ -398,6 +404,11 @@ final class Session {
     /** The types of the nodes that were deployed to; the others have {@link #types}. */
     private final Map<Integer, List<WorkflowType<?, ?>>> deployed = new TreeMap<>();
 
+    /** The types that were deployed since the last deployment to all nodes began. */
+    private final Map<WorkflowType<?, ?>, WorkflowType<?, ?>> rollingOut = new HashMap<>();
+
+    private final IdentityHashMap<WorkflowType<?, ?>, Integer> fingerprints = new IdentityHashMap<>();
+
     private final List<WorkflowInterceptor> interceptors;
     private final NodeListener listener;
     private final EngineThreads.Kind threads;
@@ -435,7 +446,19 @@ final class Session {
       Stream<WorkflowType<?, ?>> kept =
           types.stream()
               .filter(old -> changed.stream().noneMatch(each -> each.name().equals(old.name()) && each.version() == old.version()));
-      return Stream.concat(kept, forEveryNode(changed)).toList();
+      return Stream.concat(kept, changed.stream()).toList();
+    }
+
+    /** Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type. */
+    private WorkflowType<?, ?> assignFingerprint(WorkflowType<?, ?> type) {
+      WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, _ -> type);
+      fingerprints.putIfAbsent(known, fingerprints.size() + 2);
+      return known;
+    }
+
+    @Override
+    public int fingerprint(int node, WorkflowType<?, ?> type) {
+      return fingerprints.getOrDefault(type, 1);
     }
 
     private List<WorkflowType<?, ?>> typesOf(int node) {

@@ -30,6 +30,7 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -71,6 +72,11 @@ public class VirtualCluster implements AutoCloseable {
   private final Payloads payloads = Payloads.ofRequests();
   private @Nullable Session open;
 
+  /** Lets the steps of one rollout deploy the same build. */
+  private final List<DeployedClass> deployedClasses = new ArrayList<>();
+
+  private record DeployedClass(Class<?> workflow, List<Object> dependencies, WorkflowType<?, ?> type) {}
+
   VirtualCluster(SimulatedCluster.Builder settings) {
     this.settings = settings;
   }
@@ -101,6 +107,7 @@ public class VirtualCluster implements AutoCloseable {
   /** Starts a fresh cluster whose nodes compact their logs after so many entries. */
   void open(int snapshotEntries) {
     settings.reset.run();
+    deployedClasses.clear();
     open =
         new Session(
             settings.nodes, settings.seed, snapshotEntries, settings.types, settings.interceptors, settings.listener,
@@ -393,7 +400,8 @@ public class VirtualCluster implements AutoCloseable {
    * @param dependencies the arguments of its constructor
    */
   public void deploy(Class<?> workflow, Object... dependencies) {
-    deploy(WorkflowType.of(workflow, dependencies));
+    deployedClasses.clear();
+    deployTo(nodes(), workflow, dependencies);
   }
 
   /**
@@ -412,7 +420,14 @@ public class VirtualCluster implements AutoCloseable {
    * @param dependencies the arguments of its constructor
    */
   public void deployTo(List<String> nodes, Class<?> workflow, Object... dependencies) {
-    deployTo(nodes, WorkflowType.of(workflow, dependencies));
+    List<Object> arguments = Arrays.asList(dependencies.clone());
+    DeployedClass known =
+        deployedClasses.stream()
+            .filter(each -> each.workflow.equals(workflow) && each.dependencies.equals(arguments))
+            .findFirst()
+            .orElseGet(() -> new DeployedClass(workflow, arguments, WorkflowType.of(workflow, dependencies)));
+    deployedClasses.add(known);
+    deployTo(nodes, known.type);
   }
 
   /**

@@ -70,7 +70,7 @@ public final class EngineMachine implements StateMachine {
     runtime.watchEffects((effect, returned) -> setup.atEffect(node, runtime, effect, returned));
     this.engine =
         new WorkflowEngine(
-            setup.config(node, random), setup.types(node, runtime), store, runtime, setup.listener(node));
+            setup.config(node, random), setup.types(node, runtime), store, runtime, setup.listener(node), type -> setup.fingerprint(node, type));
     CrashStore crashes = setup.crashStore(node);
     if (crashes != null) {
       engine.guardAgainstCrashes(crashes, false);

@@ -19,6 +19,11 @@ public interface EngineSetup {
   /** What it can run. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime);
 
+  /** The fingerprint that a node announces for one of its types. Builds in one JVM may share their class files. */
+  default int fingerprint(int node, WorkflowType<?, ?> type) {
+    return 1;
+  }
+
   /** Told of what it does. */
   NodeListener listener(int node);
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.LambdaSites;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Type;
 import java.util.Collections;
@@ -54,6 +55,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
   /** Validates the names, {@code version} and {@code runsOn}, and copies the collections. */
   public WorkflowType {
     Names.check("workflow type", name);
+    LambdaSites.record(code);
     if (version < 1) {
       throw new ConfigurationException("workflow type " + name + ": version must be at least 1, but is " + version);
     }

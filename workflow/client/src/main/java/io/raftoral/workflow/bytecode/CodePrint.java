@@ -91,7 +91,7 @@ public final class CodePrint {
   }
 
   /** The beginning that names of the application's classes have. */
-  private static String common(String name) {
+  static String common(String name) {
     String[] names = name.split("/", -1);
     int count = Math.min(COMMON_NAMES, names.length - 1);
     return count == 0 ? "" : String.join("/", Arrays.copyOf(names, count)) + "/";

@@ -13,6 +13,7 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
@@ -430,7 +431,15 @@ public final class EngineViews {
       return types.all();
     }
     Stream<TypeVersion> own = Stream.concat(Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
+    if (config.format() >= Format.FOURTH) {
+      own = Stream.concat(own, deployments().announcement().stream());
+    }
     return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream()).toList();
+  }
+
+  /** Returns the members' builds and the completed rollouts. */
+  public Deployments deployments() {
+    return capabilities.deployments();
   }
 
   /** Returns the group's {@link Format}, as applied on this node. */

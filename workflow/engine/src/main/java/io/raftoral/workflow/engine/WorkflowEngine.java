@@ -17,7 +17,9 @@ import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
@@ -26,9 +28,9 @@ import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.Runs;
-import io.raftoral.workflow.engine.owners.PeerChannel;
-import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
+import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.owners.PeerChannel;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.replica.RunMemory;
@@ -52,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,6 +123,17 @@ public final class WorkflowEngine implements StateMachine {
       StateStore store,
       EngineRuntime runtime,
       NodeListener listener) {
+    this(config, types, store, runtime, listener, type -> CodePrint.of(type.code()));
+  }
+
+  /** Opens an engine with given fingerprints. The simulator uses it, because its builds share their class files. */
+  public WorkflowEngine(
+      EngineConfig config,
+      List<WorkflowType<?, ?>> types,
+      StateStore store,
+      EngineRuntime runtime,
+      NodeListener listener,
+      ToIntFunction<WorkflowType<?, ?>> fingerprints) {
     this.config = config;
     this.types = new WorkflowTypes(types);
     this.runtime = runtime;
@@ -132,7 +146,8 @@ public final class WorkflowEngine implements StateMachine {
     reader = applier.reader(this.store);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
-    capabilities = new ClusterCapabilities(this.types, config.sharing().labels());
+    Deployments deployments = new Deployments(config.node(), this.types, fingerprints, applier::deployments);
+    capabilities = new ClusterCapabilities(this.types, config.sharing().labels(), deployments);
     capabilities.replaceAnnouncements(reader.nodes());
     SearchableFields searchable = new SearchableFields(reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);

@@ -10,7 +10,9 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
+import io.raftoral.workflow.engine.state.apply.DeploymentState;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
@@ -252,7 +254,9 @@ class FormatTest {
     TestCluster three = cluster(3);
     three.announce(1);
     three.announce(3);
-    ClusterCapabilities capabilities = new ClusterCapabilities(new WorkflowTypes(List.of(TYPE)), Set.of());
+    WorkflowTypes types = new WorkflowTypes(List.of(TYPE));
+    Deployments deployments = new Deployments("n1", types, type -> 1, () -> new DeploymentState.Snapshot(List.of(), null));
+    ClusterCapabilities capabilities = new ClusterCapabilities(types, Set.of(), deployments);
     capabilities.replaceAnnouncements(three.engine(1).views().nodes());
     capabilities.setMembers(three.engine(1).configuration());
 

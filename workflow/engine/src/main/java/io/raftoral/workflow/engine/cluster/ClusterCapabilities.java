@@ -43,6 +43,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public static final int NONE = 0;
 
   private final WorkflowTypes types;
+  private final Deployments deployments;
 
   /** This node's labels. */
   private final Set<String> labels;
@@ -61,13 +62,19 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return types;
   }
 
+  /** The members' builds and the completed rollouts. */
+  public Deployments deployments() {
+    return deployments;
+  }
+
   /**
    * Creates an instance that knows only the local {@code types} until other nodes announce theirs.
    *
    * @param labels this node's labels
    */
-  public ClusterCapabilities(WorkflowTypes types, Set<String> labels) {
+  public ClusterCapabilities(WorkflowTypes types, Set<String> labels, Deployments deployments) {
     this.types = types;
+    this.deployments = deployments;
     this.labels = labels;
   }
 

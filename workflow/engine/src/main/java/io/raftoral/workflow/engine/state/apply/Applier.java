@@ -57,6 +57,7 @@ public final class Applier {
   private final ScheduleState schedules;
   private final Starts starts;
   private final QueueState queues;
+  private final DeploymentState deployments;
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
 
@@ -71,12 +72,14 @@ public final class Applier {
     queues = new QueueState(writer, (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
+    deployments = new DeploymentState(writer);
     load();
   }
 
   private void load() {
     writer.load();
     queues.load();
+    deployments.load();
     roster = writer.roster();
   }
 
@@ -93,6 +96,7 @@ public final class Applier {
       throw new IllegalStateException("the state has applied " + applied() + " and cannot be bootstrapped");
     }
     writer.meta = writer.meta.withApplied(new SnapshotMetadata(0, 0, members));
+    deployments.onMembersChanged(members);
   }
 
   /**
@@ -126,6 +130,11 @@ public final class Applier {
   /** Returns the nodes' names and addresses. */
   public Roster roster() {
     return roster;
+  }
+
+  /** Returns the members' builds and the completed rollouts. Any thread. */
+  public DeploymentState.Snapshot deployments() {
+    return deployments.snapshot();
   }
 
   /** Returns the current owner table. */
@@ -180,6 +189,7 @@ public final class Applier {
         }
         case Committed.Configuration configuration -> {
           members = configuration.confState();
+          deployments.onMembersChanged(members);
           groupChanged = true;
         }
       }
@@ -274,6 +284,7 @@ public final class Applier {
   private void applyAnnounce(Command.Announce a) {
     groupChanged = true;
     writer.batch.put(keys.node(a.node().node()), RecordCodec.node(a.node()).build().toByteArray());
+    deployments.onAnnounced(a.node());
     writer.events.add(new Applied.Announced(a.node()));
     writer.events.add(new Applied.RequestHandled(a.node().name(), a.requestId(), Applied.RequestStatus.ACCEPTED));
   }
@@ -286,6 +297,7 @@ public final class Applier {
     if (format > writer.meta.format()) {
       groupChanged = true;
       writer.raiseFormat(format, raise.clusterId());
+      deployments.update();
       writer.events.add(new Applied.FormatRaised(format));
     }
   }

@@ -29,6 +29,7 @@ import java.util.Arrays;
  * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
  * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
  * group:8 0xFFFF 'A'                                           Owners: the owner table
+ * group:8 0xFFFF 'B'                                           Rollouts: since when all members have had their code
  * group:8 0xFFFF 'C' schedule's id                             Schedule
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
@@ -53,6 +54,7 @@ public final class KeyLayout {
   private static final int RUN_PREFIX_BYTES = SLOT_PREFIX_BYTES + 1 + Long.BYTES;
 
   private static final byte OWNERS = 'A';
+  private static final byte ROLLOUTS = 'B';
   private static final byte SCHEDULE = 'C';
   private static final byte DUE = 'D';
   private static final byte ENDED = 'E';
@@ -113,6 +115,10 @@ public final class KeyLayout {
 
   public byte[] owners() {
     return slotKey(GROUP_SLOT, OWNERS, 0).array();
+  }
+
+  public byte[] rollouts() {
+    return slotKey(GROUP_SLOT, ROLLOUTS, 0).array();
   }
 
   public byte[] roster() {

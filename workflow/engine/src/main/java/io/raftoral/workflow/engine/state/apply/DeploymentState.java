@@ -1,0 +1,94 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import io.raftoral.raft.membership.ConfState;
+import io.raftoral.workflow.engine.state.codec.RolloutCodec;
+import io.raftoral.workflow.engine.state.model.Build;
+import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.Rollouts;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.Format;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks the members' builds, and updates the stored {@link Rollouts} when builds or members change. */
+public final class DeploymentState {
+  private final StateWriter writer;
+  private final SortedMap<Long, Member> announced = new TreeMap<>();
+  private ConfState configuration = ConfState.EMPTY;
+
+  /**
+   * Replaced while the command is applied, not after its batch. A thread that has read a later journal entry and still
+   * saw the previous snapshot would skip a marker that replay then takes.
+   */
+  private volatile Snapshot snapshot = new Snapshot(List.of(), null);
+
+  /** A node and the build that it announced last. */
+  public record Member(long node, String name, Build build) {}
+
+  /**
+   * The applied deployment state.
+   *
+   * @param members the members that have announced a build, in the order of their node IDs
+   * @param rollouts null before format 4
+   */
+  public record Snapshot(List<Member> members, @Nullable Rollouts rollouts) {}
+
+  DeploymentState(StateWriter writer) {
+    this.writer = writer;
+  }
+
+  /** Returns the current state. Any thread. */
+  Snapshot snapshot() {
+    return snapshot;
+  }
+
+  void load() {
+    announced.clear();
+    writer.nodes().forEach(this::remember);
+    configuration = writer.meta.applied().confState();
+    byte[] stored = writer.get(writer.keys.rollouts());
+    snapshot = new Snapshot(members(), stored == null ? null : RolloutCodec.decode(stored));
+  }
+
+  void onAnnounced(NodeTypes node) {
+    remember(node);
+    update();
+  }
+
+  void onMembersChanged(ConfState changed) {
+    configuration = changed;
+    update();
+  }
+
+  void update() {
+    List<Member> members = members();
+    Rollouts before = snapshot.rollouts;
+    Rollouts after = before;
+    if (writer.meta.format() >= Format.FOURTH && !members.isEmpty()) {
+      List<Build> builds = members.stream().map(Member::build).toList();
+      Rollouts.Since now = new Rollouts.Since(writer.clockMs(), writer.meta.nextRun());
+      // Markers were active unconditionally in older formats, and stay so.
+      after = before == null ? Rollouts.NONE.update(builds, now, Rollouts.Since.ALWAYS) : before.update(builds, now, now);
+      if (!after.equals(before)) {
+        writer.put(writer.keys.rollouts(), RolloutCodec.encode(after));
+      }
+    }
+    snapshot = new Snapshot(members, after);
+  }
+
+  private void remember(NodeTypes node) {
+    announced.put(node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
+  }
+
+  private List<Member> members() {
+    return announced.values().stream().filter(member -> isMember(member.node)).toList();
+  }
+
+  private boolean isMember(long node) {
+    return configuration.voters().contains(node)
+        || configuration.votersOutgoing().contains(node)
+        || configuration.learners().contains(node);
+  }
+}
