@@ -30,6 +30,7 @@ class RoomsTest {
               ".cluster",
               ".quarantine",
               ".limiter",
+              ".task",
               ".replica",
               ".operation",
               ".lifecycle",

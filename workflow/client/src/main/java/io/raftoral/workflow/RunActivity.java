@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param branch the branch path, as in {@link HistoryEntry}; empty for the main branch
  * @param kind "effect", "compute" or "code" while executing; "retry" while a failed side effect
  *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches"
- *     while waiting for one of those; "queue" while waiting for a permit; "memory" while waiting for the
- *     memory budget; or "blocked". Later releases may add kinds
+ *     while waiting for one of those; "queue" while waiting for a permit; "worker" while a task waits for a worker;
+ *     "memory" while waiting for the memory budget; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other kinds
  * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for other kinds
  * @param since when this activity started
@@ -68,13 +68,13 @@ public record RunActivity(
 
   /**
    * Returns the time since which this branch has made no progress, or null if it is waiting normally. A branch makes no
-   * progress while a side effect runs without reporting or keeps failing, or while its code does not finish or is
-   * blocked. Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is deadlocked or
+   * progress while a side effect runs without reporting or keeps failing, while a task waits for a worker, or while its
+   * code does not finish or is blocked. Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is deadlocked or
    * names a queue that does not exist.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
-      case "effect", "retry", "compute", "code", "blocked" -> {
+      case "effect", "retry", "worker", "compute", "code", "blocked" -> {
         Instant begun = failingSince == null ? since : failingSince;
         yield reportedAt != null && reportedAt.isAfter(begun) ? reportedAt : begun;
       }
@@ -135,6 +135,7 @@ public record RunActivity(
       case "condition" -> "waits for a condition";
       case "branches" -> "waits for its branches";
       case "queue" -> "waits in queue " + name;
+      case "worker" -> "waits for a worker for task " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "compute" -> "computes " + name;
       case "code" -> "runs its code";
       case "memory" -> "waits for memory";

@@ -24,7 +24,7 @@ public record TaskStatus(List<Demand> tasks, List<ConnectedWorker> workers, List
    * @param waiting how many wait for a worker; tasks that still wait for a queue permit or a retry are not counted
    * @param running how many are leased to workers
    * @param workers how many connected workers handle this task
-   * @param oldestAge how long the oldest waiting task has waited on its current node; zero if none waits
+   * @param oldestAge how long the oldest waiting task has waited; zero if none waits
    * @param oldestWorkflowId the workflow of that task; empty if none waits
    */
   public record Demand(String name, int waiting, int running, int workers, Duration oldestAge, String oldestWorkflowId) {}

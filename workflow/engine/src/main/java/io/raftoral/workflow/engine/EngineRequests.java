@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
@@ -148,6 +149,11 @@ public final class EngineRequests {
     ownership = currentOwnership;
     runs = bound;
     proposer = opened;
+  }
+
+  /** Returns the board that serves the requests of workers. */
+  public TaskBoard tasks() {
+    return Objects.requireNonNull(runs, "the engine is not bound to its group").tasks();
   }
 
   /**

@@ -175,6 +175,11 @@ final class EngineReplica implements Replica {
     return engine.serve(request);
   }
 
+  @Override
+  public CompletableFuture<Answer> serve(Request.OfWorker request) {
+    return engine.requests().tasks().serve(request);
+  }
+
   /**
    * Delays the first starts in a new cluster until its members have announced their releases. A run keeps the format
    * in which it starts, and a client may be faster than the last member. Members that stay down are assumed to run the

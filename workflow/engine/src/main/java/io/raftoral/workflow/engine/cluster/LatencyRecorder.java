@@ -49,6 +49,9 @@ public interface LatencyRecorder {
   /** Reports that a queue with this name exists. Called repeatedly. */
   default void queueSeen(String name) {}
 
+  /** Reports that this node has a task or a worker with this task name. */
+  default void taskSeen(String name) {}
+
   /** Forwards each measurement to all of a node's recorders. Their exceptions are logged and not propagated. */
   final class Composite implements LatencyRecorder {
     private static final Logger LOG = QueuedLog.of(LatencyRecorder.class);
@@ -103,6 +106,11 @@ public interface LatencyRecorder {
     @Override
     public void queueSeen(String name) {
       forEachRecorder(recorder -> recorder.queueSeen(name));
+    }
+
+    @Override
+    public void taskSeen(String name) {
+      forEachRecorder(recorder -> recorder.taskSeen(name));
     }
   }
 }

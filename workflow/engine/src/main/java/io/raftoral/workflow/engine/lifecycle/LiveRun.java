@@ -120,6 +120,9 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         if (awaited != null) {
           yield activityOf(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
         }
+        if (branch.effects().awaitedWorker() != null) {
+          yield activityOf(branch, "worker", effect.name(), effect.attempt(), new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
+        }
         Operation.Span running = branch.effects().span();
         Operation.Span span = running == null ? effect.span() : running;
         yield activityOf(branch, "effect", effect.name(), effect.attempt(), span, effect.failing());

@@ -36,6 +36,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.lang.reflect.Type;
@@ -114,6 +115,7 @@ public final class Runs {
         new RunServices(
             config, runtime, proposer, ownership, new EffectGuard(runtime, ExecutionLease.of(group, ownership), config.leaseMarginMs()),
             new EffectPermits(runtime, ownership, clock, capabilities, reader, lingering, config.permitCacheThreshold()),
+            new TaskBoard(runtime, config.node(), clock::nowMs, latencies::taskSeen),
             new ShadowWakeups(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes,
             crashGuard);
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
@@ -425,10 +427,16 @@ public final class Runs {
     memory.stop();
     versionProbe.stop(abandon);
     services.permits().stop();
+    services.tasks().stop();
     hosts.values().forEach(host -> host.stop(abandon));
   }
 
   // ------------------------------------------------------------------------------------------- any thread
+
+  /** Returns the tasks that this node offers to workers. */
+  public TaskBoard tasks() {
+    return services.tasks();
+  }
 
   /** Reports a failed read of the state. The fault is this node's, so workflow code must not see the exception. */
   public static void readFailed(StorageException failure) {

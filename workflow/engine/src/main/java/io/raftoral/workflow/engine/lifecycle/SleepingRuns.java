@@ -171,6 +171,9 @@ public final class SleepingRuns implements SleepScheduler {
   /** Returns a run's wait state, or null unless all its threads are waiting and no timer is due too soon. */
   private @Nullable IdleState idleState(RunHost host, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
+      if (host.residency().hasEvictedTasks()) {
+        return null;
+      }
       Residency.Suspension suspension = host.residency().suspension();
       if (suspension != null) {
         long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
@@ -189,7 +192,8 @@ public final class SleepingRuns implements SleepScheduler {
       List<Long> awaitedPermits = new ArrayList<>();
       for (Branch branch : incarnation.branches()) {
         if (!branch.isFinished()) {
-          if (branch.idleUntilMs() == Branch.NOT_IDLE) {
+          // Only the task board knows that a worker has come, and it cannot wake a sleeping run.
+          if (branch.idleUntilMs() == Branch.NOT_IDLE || branch.effects().awaitedWorker() != null) {
             return null;
           }
           EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();

@@ -31,6 +31,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.TaskProtocol;
 import java.io.InterruptedIOException;
 import java.lang.reflect.Type;
 import java.nio.channels.ClosedByInterruptException;
@@ -39,6 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
@@ -69,7 +71,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
    * Marker among the supertypes of a failure that no retry policy may retry. Either the body returned but its result
    * could not be recorded, or the body was not run because no result could have been recorded.
    */
-  static final String RETURNED = "io.raftoral.workflow.Returned";
+  static final String RETURNED = TaskProtocol.NOT_RETRYABLE;
 
   /** The maximum number of calls to a verifier that keeps failing. */
   static final int MAX_VERIFY_ATTEMPTS = 5;
@@ -83,11 +85,19 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   private final RunContext context;
   private final String name;
   private final Type type;
-  private final EffectBody<T> body;
+
+  /** The code of a local effect; null for a task. */
+  private final @Nullable EffectBody<T> body;
 
   // Assigned only while with() builds a modified copy.
   private Delivery delivery = Delivery.AT_LEAST_ONCE;
   private RetryPolicy retry = RetryPolicy.NONE;
+
+  /** The task that a worker executes; null for a local effect. */
+  private RemoteBody.@Nullable Call task;
+
+  /** Whether this is a task whose caller has not chosen a retry policy. */
+  private boolean lacksRetryPolicy;
 
   /** The timeout of a single attempt. */
   private long timeoutMs = NO_LIMIT;
@@ -115,11 +125,20 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   /** The argument fingerprints that are compared with the journal; null if arguments are not compared. */
   private @Nullable ArgumentPrints argumentPrints;
 
-  EffectCall(RunContext context, String name, Type type, EffectBody<T> body) {
+  EffectCall(RunContext context, String name, Type type, @Nullable EffectBody<T> body) {
     this.context = context;
     this.name = name;
     this.type = type;
     this.body = body;
+  }
+
+  /** Creates the call of a task. */
+  static <T extends @Nullable Object> Effect<T> ofTask(RunContext context, RemoteBody.Call task) {
+    EffectCall<T> call = new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
+    call.task = task;
+    call.retry = task.type().retry().orElse(RetryPolicy.NONE);
+    call.lacksRetryPolicy = task.type().retry().isEmpty();
+    return call;
   }
 
   // ---------------------------------------------------------------------------------------------- options
@@ -128,6 +147,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     EffectCall<T> changed = new EffectCall<>(context, name, type, body);
     changed.delivery = delivery;
     changed.retry = retry;
+    changed.task = task;
+    changed.lacksRetryPolicy = lacksRetryPolicy;
     changed.timeoutMs = timeoutMs;
     changed.totalTimeoutMs = totalTimeoutMs;
     changed.heartbeatTimeoutMs = heartbeatTimeoutMs;
@@ -153,7 +174,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   @Override
   public Effect<T> withRetry(RetryPolicy changed) {
-    return with(call -> call.retry = changed);
+    return with(
+        call -> {
+          call.retry = changed;
+          call.lacksRetryPolicy = false;
+        });
   }
 
   @Override
@@ -193,7 +218,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   @Override
   public Effect<T> withPlatformThread() {
-    return with(call -> call.platformThread = true);
+    return with(call -> call.platformThread = task == null);
   }
 
   @Override
@@ -215,6 +240,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   @Override
   public T call() {
+    if (lacksRetryPolicy) {
+      throw new IllegalStateException(
+          "task " + name + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
+              + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
+    }
     if (arguments != null && context.services().capabilities().format() >= Format.THIRD) {
       argumentPrints = arguments.apply(context.branch().incarnation().host().code().fingerprint());
     }
@@ -351,6 +381,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private @Nullable Throwable handlerFailure;
 
     private boolean ranHere;
+
+    /** The body of a task, once the attempt has been offered to workers. */
+    private volatile @Nullable RemoteBody<T> remote;
 
     /** Whether the body has started on this node. From then on the permit is released when the body returns. */
     private boolean bodyStarted;
@@ -499,6 +532,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
     /** Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that wait. */
     private Outcome runWhenThreadIsFree(EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+      if (task != null) {
+        return runWhenWorkerIsFree(task, request);
+      }
       if (!platformThread) {
         return run(request, waitedMs);
       }
@@ -509,6 +545,32 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
             : cancelBeforeStart();
       }
+    }
+
+    /** Runs the attempt of a task, first waiting for a worker. Timeouts exclude that wait. */
+    private Outcome runWhenWorkerIsFree(RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
+      if (delivery == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
+        // An earlier owner has started it, so it can only be verified.
+        return cancelBeforeStart();
+      }
+      Result encoded = context.encodeResult("the input of task " + name, call.type().inputType(), call.input());
+      if (!(encoded instanceof Result.Value json)) {
+        return toOutcome(markNonRetryable((Result.Failure) encoded, "; the task was not run"));
+      }
+      // The queue has already ordered the attempts that hold its permits.
+      long waitingSinceMs = request == null ? sinceMs : context.services().clock().nowMs();
+      try (RemoteBody<T> offered = new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
+        remote = offered;
+        // An evicted run would lose its permit.
+        awaitWorker(offered, request == null);
+        return branch.scope().pendingCancel() == null
+            ? run(request, context.services().clock().nowMs() - sinceMs)
+            : cancelBeforeStart();
+      }
+    }
+
+    private void awaitWorker(RemoteBody<T> offered, boolean mayEvict) {
+      handleSignalsUntil(() -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
     }
 
     /**
@@ -541,7 +603,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
       Execution<T> ran;
       try {
-        ran = execute(body, effectiveTimeoutMs(waitedMs), true, asked);
+        ran = execute(Objects.requireNonNull(body == null ? remote : body), effectiveTimeoutMs(waitedMs), true, asked);
       } catch (Incarnation.ThreadDiscarded discarded) {
         recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
         throw discarded;
@@ -636,7 +698,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       long epoch = branch.effects().epoch();
       ProgressReporter progress = new ProgressReporter(context, branch, epoch, firstPosition);
       Supplier<TimeoutException> overdue =
-          () -> new TimeoutException(progress.heartbeatTimedOut() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs));
+          () -> new TimeoutException(timeoutReason(progress, limitMs));
       boolean repeatable = delivery == Delivery.AT_LEAST_ONCE;
       BranchEffects.RunningEffect running =
           branch.effects()
@@ -714,6 +776,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
           : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
     }
 
+    private String timeoutReason(ProgressReporter progress, long limitMs) {
+      RemoteBody<T> offered = remote;
+      String lost = offered == null ? null : offered.timeoutReason();
+      return lost != null ? lost : progress.heartbeatTimedOut() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs);
+    }
+
     private <R extends @Nullable Object> R invoke(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
       return isBody
           ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
@@ -786,7 +854,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       return thrown instanceof InterruptedException
           || thrown instanceof TimeoutException
           || thrown instanceof InterruptedIOException
-          || thrown instanceof ClosedByInterruptException;
+          || thrown instanceof ClosedByInterruptException
+          || thrown instanceof RemoteBody.WorkerFailure remote && remote.isInterruptOrTimeout();
     }
   }
 }

@@ -80,7 +80,26 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   @Override
   public void report(Object progress) {
     Type type = progress == null ? Void.class : progress.getClass();
-    Result encoded = encrypt(context.encodeResult("the progress of an effect", type, progress));
+    store(encrypt(context.encodeResult("the progress of an effect", type, progress)));
+  }
+
+  /** Reports the progress that a worker has sent. Progress that is empty or invalid counts only as a heartbeat. */
+  void reportSealed(byte[] sealed) {
+    String what = "the progress of a task";
+    Result checked;
+    try {
+      byte[] json = context.services().config().envelopes().open(what, sealed);
+      checked = context.checkPayloadSize(what, json);
+      if (checked instanceof Result.Value) {
+        var _ = context.payloads().decode(what, Object.class, json);
+      }
+    } catch (PayloadException invalid) {
+      checked = Result.Failure.of(invalid);
+    }
+    store(encrypt(checked));
+  }
+
+  private void store(Result encoded) {
     try (ShortLock _ = lock.hold()) {
       reportedNanos = runtime().nanoTime();
       if (!(encoded instanceof Result.Value value)) {
@@ -144,6 +163,12 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   @SuppressWarnings("unchecked") // the value was read as this type
   private <P> Optional<P> read(Type type) {
+    byte[] json = lastJson();
+    return json == null ? Optional.empty() : Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, json));
+  }
+
+  /** Returns the latest progress as plain JSON, or null if there is none. */
+  byte @Nullable [] lastJson() {
     byte @Nullable [] json;
     try (ShortLock _ = lock.hold()) {
       json = latest;
@@ -157,17 +182,15 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
       }
     }
     if (json == null) {
-      return Optional.empty();
+      return null;
     }
-    byte[] opened;
     try {
-      opened = context.services().config().envelopes().open("the progress of an effect", json);
+      return context.services().config().envelopes().open("the progress of an effect", json);
     } catch (PayloadException withoutKey) {
       // As if the report had been lost.
       LOG.warn("{}; the effect restarts without its saved progress", withoutKey.getMessage());
-      return Optional.empty();
+      return null;
     }
-    return Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, opened));
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -153,6 +154,11 @@ public final class RunContext implements RunOfFormat {
   public <T extends @Nullable Object> Effect<T> sideEffect(String name, TypeRef<T> type, EffectBody<T> body) {
     checkName("effect", name);
     return new EffectCall<>(this, name, type.type(), body);
+  }
+
+  @Override
+  public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(TaskType<I, O> type, I input) {
+    return EffectCall.ofTask(this, new RemoteBody.Call(type, input));
   }
 
   // --------------------------------------------------------------------------------------------- waiting
@@ -518,7 +524,7 @@ public final class RunContext implements RunOfFormat {
 
   /** Logs an exception that only this node sees, and converts it to the form that the journal stores. */
   Result.Failure logFailure(String what, Throwable thrown) {
-    Result.Failure failure = Result.Failure.of(thrown);
+    Result.Failure failure = thrown instanceof RemoteBody.WorkerFailure remote ? remote.failure() : Result.Failure.of(thrown);
     services.logFailure(what + " of " + info.workflowId(), failure);
     return failure.keptIn(info.format());
   }

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,9 @@ public final class BranchEffects {
 
   /** The queue permit that the next effect is waiting for, or null. */
   private EffectPermits.@Nullable PermitRequest awaitedPermit;
+
+  /** The task for which the next effect is waiting for a worker, or null. */
+  private TaskBoard.@Nullable Offer awaitedWorker;
 
   /** The state of the right to run an at-most-once effect. */
   private enum ExecutionRight {
@@ -206,6 +210,34 @@ public final class BranchEffects {
     }
   }
 
+  /** Records the task for which the next effect is waiting for a worker; null clears it. */
+  public void setAwaitedWorker(TaskBoard.@Nullable Offer offer) {
+    try (ShortLock _ = host.hold()) {
+      awaitedWorker = offer;
+    }
+  }
+
+  /**
+   * Returns the thread that runs the body of the attempt that owns {@code progress}, or null once that attempt has been
+   * interrupted or has ended. Any thread.
+   */
+  public EngineRuntime.@Nullable EngineThread bodyThread(AttemptReporter progress) {
+    try (ShortLock _ = host.hold()) {
+      boolean awaited =
+          running != null && running.progress.equals(progress) && !running.timedOut && !running.cancelled && !running.abandoned;
+      return awaited ? branch.workingThread() : null;
+    }
+  }
+
+  /** Times out the attempt that owns {@code progress}, if it is still running. Any thread. */
+  public void timeOut(AttemptReporter progress) {
+    try (ShortLock _ = host.hold()) {
+      if (running != null && running.progress.equals(progress)) {
+        onTimeout(running);
+      }
+    }
+  }
+
   private boolean tryBegin(RunningEffect effect) {
     // Read on every try, because other tokens grow during the wait. Read before the lease check, because a token read
     // afterwards could be the next owner's.
@@ -327,6 +359,11 @@ public final class BranchEffects {
   /** Returns the queue permit that the next effect is waiting for, or null. */
   public EffectPermits.@Nullable PermitRequest awaitedPermit() {
     return awaitedPermit;
+  }
+
+  /** Returns the task for which the next effect is waiting for a worker, or null. */
+  public TaskBoard.@Nullable Offer awaitedWorker() {
+    return awaitedWorker;
   }
 
   /** Returns the start time and deadline of the running effect, or null if none is running. */

@@ -5,10 +5,12 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A shadow can be evicted whenever its threads are parked. An owned run can be evicted only when all its branches wait for a timer, a
  * signal or a child and all its outcomes are committed, so no side effect is interrupted or repeated. The run is then <em>suspended</em>
  * until its timer is due or something is applied to it. A run that waits for a queue permit would lose its queue position that way, so
- * it is put to {@linkplain SleepScheduler sleep} early instead.
+ * it is put to {@linkplain SleepScheduler sleep} early instead. A run that waits for a worker is suspended, and its task
+ * stays on the {@link TaskBoard}, which has the run loaded again when a worker wants it.
  *
  * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code has received: the input, the results
  * of side effects and children, signals, and the present values of variables. The engine cannot see what the code has dropped.
@@ -56,6 +59,9 @@ public final class Residency {
   /** What the run was waiting for when it was suspended. Kept while it is queued, so that failing effects stay visible. */
   private List<RunActivity> activities = List.of();
 
+  /** The tasks that the evicted run still offers to workers. */
+  private List<TaskBoard.Offer> evictedTasks = List.of();
+
   /** Since when the run has been queued, on the group's clock. */
   private long queuedSinceMs;
 
@@ -85,6 +91,7 @@ public final class Residency {
 
   /** Stops accounting. The threads of a shadow that still replays a finished run are no longer counted. */
   void close() {
+    dropEvictedTasks();
     endSuspension();
     if (account != null) {
       account.close();
@@ -101,7 +108,7 @@ public final class Residency {
     for (RunActivity activity : activities) {
       bytes += ENTRY_BYTES + activity.error().length();
     }
-    return bytes;
+    return bytes + ENTRY_BYTES * evictedTasks.size();
   }
 
   private long initialBytes() {
@@ -115,6 +122,7 @@ public final class Residency {
     // A permit that was granted to a sleeping run is idle until the run claims it.
     boolean reserved = account == null || account.reserve(host.isActive(), host.hasRetainedQueuePositions());
     if (reserved || !host.isActive()) {
+      dropEvictedTasks();
       setActivities(List.of());
     } else {
       queuedSinceMs = services.clock().nowMs();
@@ -124,6 +132,7 @@ public final class Residency {
 
   /** The run has no threads, and needs none at present. */
   void release() {
+    dropEvictedTasks();
     endSuspension();
     setActivities(List.of());
     if (account != null) {
@@ -133,6 +142,7 @@ public final class Residency {
 
   /** Called when this node gains or loses ownership of the run. */
   void ownerChanged() {
+    dropEvictedTasks();
     if (account != null) {
       account.setOwned(host.isActive());
     }
@@ -225,14 +235,43 @@ public final class Residency {
     if (untilMs <= services.clock().nowMs()) {
       return false;
     }
-    suspend(new Suspension(untilMs, nowNanos - idleNanos));
+    List<TaskBoard.Offer> tasks =
+        incarnation.branches().stream().map(branch -> branch.effects().awaitedWorker()).filter(Objects::nonNull).toList();
+    if (!tasks.stream().allMatch(TaskBoard.Offer::isEvictable)) {
+      return false;
+    }
+    List<TaskBoard.Offer> evicted = tasks.stream().filter(task -> task.tryEvict(this::resumeForWorker)).toList();
+    suspend(new Suspension(untilMs, nowNanos - idleNanos), evicted);
+    if (evicted.size() < tasks.size()) {
+      // A worker has reserved a task in the meantime.
+      resume();
+    }
     return true;
   }
 
-  private void suspend(Suspension waiting) {
+  private void resumeForWorker() {
+    try (ShortLock _ = host.hold()) {
+      resume();
+    }
+  }
+
+  /** Whether the run is evicted and offers tasks. It must not be put to sleep then: nothing would wake it. */
+  public boolean hasEvictedTasks() {
+    return !evictedTasks.isEmpty();
+  }
+
+  private void dropEvictedTasks() {
+    if (!evictedTasks.isEmpty()) {
+      evictedTasks.forEach(TaskBoard.Offer::dropEvicted);
+      evictedTasks = List.of();
+    }
+  }
+
+  private void suspend(Suspension waiting, List<TaskBoard.Offer> tasks) {
     List<RunActivity> waitsFor = sleeping.summarizeWaits(host);
     unload(true);
     suspension = waiting;
+    evictedTasks = tasks;
     setActivities(waitsFor);
     setAlarm(waiting);
   }

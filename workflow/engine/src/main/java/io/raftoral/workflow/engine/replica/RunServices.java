@@ -20,6 +20,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
@@ -43,6 +44,7 @@ public record RunServices(
     Ownership ownership,
     EffectGuard effectGuard,
     EffectPermits permits,
+    TaskBoard tasks,
     ShadowWakeups shadowWakeups,
     LingerBuffer lingerBuffer,
     LatencyRecorder.Composite latencies,
@@ -62,7 +64,7 @@ public record RunServices(
   /** Returns a copy for a version probe, which notifies the given listener and no other. */
   public RunServices withOnlyListener(ChangeListener changeListener) {
     return new RunServices(
-        config, runtime, proposer, ownership, effectGuard, permits, shadowWakeups, lingerBuffer, latencies, reader, NodeListener.NONE, clock, capabilities, incarnationCounter, clusterId, changeListener,
+        config, runtime, proposer, ownership, effectGuard, permits, tasks, shadowWakeups, lingerBuffer, latencies, reader, NodeListener.NONE, clock, capabilities, incarnationCounter, clusterId, changeListener,
         crashGuard);
   }
 

@@ -24,7 +24,7 @@ class BlockageTest {
   @SuppressWarnings("NullAway")
   private RunServices counting() {
     return new RunServices(
-        EngineConfig.of("test", "n1", 1), times, null, null, null, null, null, null, null, null, NodeListener.NONE, new GroupClock(times), null, null, null, null, null);
+        EngineConfig.of("test", "n1", 1), times, null, null, null, null, null, null, null, null, null, NodeListener.NONE, new GroupClock(times), null, null, null, null, null);
   }
 
   @Test

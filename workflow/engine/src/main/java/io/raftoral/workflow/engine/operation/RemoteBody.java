@@ -1,0 +1,255 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.task.TaskBoard;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SealedResults;
+import io.raftoral.workflow.wire.TaskExecution;
+import io.raftoral.workflow.wire.TaskProtocol;
+import io.raftoral.workflow.wire.TaskReport;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.Objects;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of one attempt of a task: it hands the input to a worker, and waits for the result. Everything else about
+ * the attempt, such as its intent, timeouts and retries, is the same as for a local side effect.
+ */
+final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, AutoCloseable {
+  private static final long CODEC_RETRY_MS = 250;
+
+  /** A task with its input. */
+  record Call(TaskType<?, ?> type, @Nullable Object input) {}
+
+  /** Carries a worker's failure to the attempt, which records it unchanged (rule <b>Same failures</b>). */
+  static final class WorkerFailure extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Result.Failure failure;
+
+    WorkerFailure(Result.Failure failure) {
+      super(failure.text());
+      this.failure = failure;
+    }
+
+    Result.Failure failure() {
+      return failure;
+    }
+
+    /** Returns whether the worker's exception leaves open whether the task's call took effect. */
+    boolean isInterruptOrTimeout() {
+      return Stream.of(
+              InterruptedException.class,
+              TimeoutException.class,
+              InterruptedIOException.class,
+              ClosedByInterruptException.class)
+          .anyMatch(type -> failure.isA(type.getName()));
+    }
+  }
+
+  private final RunContext context;
+  private final Branch branch;
+  private final TaskType<?, ?> type;
+  private final Envelopes envelopes;
+  private final byte[] input;
+  private final TaskBoard.Offer offer;
+
+  /** Why the worker's result will never come; null unless the attempt has timed out for that reason. */
+  private volatile @Nullable String lost;
+
+  /**
+   * Offers the attempt to workers. The input counts towards the run's memory until {@link #close}.
+   *
+   * @param input the input as plain JSON
+   * @param sinceMs since when the attempt has waited, on the group's clock
+   */
+  RemoteBody(RunContext context, TaskType<?, ?> type, byte[] input, long sinceMs) {
+    this.context = context;
+    this.type = type;
+    this.input = input;
+    branch = context.branch();
+    envelopes = context.services().config().envelopes();
+    branch.incarnation().chargeJsonBytes(input.length);
+    offer = context.services().tasks().offer(type.name(), context.workflowId(), sinceMs, branch::wakeUp);
+    branch.effects().setAwaitedWorker(offer);
+  }
+
+  /** Returns whether a worker wants the task. */
+  boolean hasWorker() {
+    return offer.isReserved();
+  }
+
+  /** Returns the reason for a timeout that the loss of the worker has caused, or null. */
+  @Nullable String timeoutReason() {
+    return lost;
+  }
+
+  @Override
+  public void close() {
+    branch.effects().setAwaitedWorker(null);
+    offer.withdraw();
+    branch.incarnation().chargeJsonBytes(-input.length);
+  }
+
+  @Override
+  public T run(EffectContext effect) throws WorkerFailure, InterruptedException {
+    ProgressReporter progress = (ProgressReporter) effect.progress();
+    branch.effects().setAwaitedWorker(null);
+    try {
+      EngineRuntime.EngineThread self = branch.effects().bodyThread(progress);
+      if (self == null) {
+        throw interrupted();
+      }
+      offer.start(withCodec(progress, self, () -> prepare(effect, progress)), self::wake);
+      TaskReport report = awaitReport(progress);
+      return accept(report, effect, withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
+    } finally {
+      offer.withdraw();
+    }
+  }
+
+  /** Rule <b>Sealed</b>: the input and the progress leave the node only through the value codec. */
+  private TaskExecution prepare(EffectContext effect, ProgressReporter progress) {
+    byte[] sealedInput = seal(input);
+    byte[] saved = effect.mayHaveBegun() ? progress.lastJson() : null;
+    byte[] sealedProgress = saved == null ? new byte[0] : envelopes.seal(saved);
+    // Both may be as large as a payload. Progress is allowed to be lost.
+    boolean fits = sealedInput.length + sealedProgress.length <= TaskProtocol.MAX_BATCH_BYTES;
+    return new TaskExecution("", sealedInput, fits ? sealedProgress : new byte[0], effect, effect.counts().sums(), maxPayloadBytes());
+  }
+
+  private byte[] seal(byte[] json) {
+    return envelopes.seal(json);
+  }
+
+  private int maxPayloadBytes() {
+    return context.services().config().limits().maxPayloadBytes();
+  }
+
+  private TaskReport awaitReport(ProgressReporter progress) throws InterruptedException {
+    while (true) {
+      TaskBoard.News news = offer.takeNews();
+      if (news.progress() != null) {
+        progress.reportSealed(news.progress());
+      }
+      if (news.report() != null) {
+        return news.report();
+      }
+      if (news.lost() != null) {
+        lost = news.lost();
+        timeOut(progress);
+        throw interrupted();
+      }
+      park(progress);
+    }
+  }
+
+  /**
+   * Rule <b>Silence is a timeout</b>: the worker's call may still be in flight, so the queue permit is retained, and
+   * the outcome of an at-most-once task is unknown.
+   */
+  private void timeOut(ProgressReporter progress) {
+    branch.effects().timeOut(progress);
+  }
+
+  /** Parks the body. The runtime consumes interrupts, so the attempt's state is checked instead. */
+  private void park(ProgressReporter progress) throws InterruptedException {
+    if (branch.effects().bodyThread(progress) == null) {
+      throw interrupted();
+    }
+    context.services().runtime().park();
+  }
+
+  private InterruptedException interrupted() {
+    return new InterruptedException(type + " was interrupted while it waited for its worker");
+  }
+
+  /** Retries while the codec is failing, so that an outage of a key service neither uses attempts nor loses results. */
+  private <R> R withCodec(ProgressReporter progress, EngineRuntime.EngineThread self, Supplier<R> call) throws InterruptedException {
+    while (true) {
+      try {
+        return call.get();
+      } catch (PayloadException failed) {
+        if (!Envelopes.isCodecOutage(failed) && !Envelopes.isEncryptionFailure(failed)) {
+          throw failed;
+        }
+        EngineRuntime.Cancellable alarm = context.services().runtime().schedule(CODEC_RETRY_MS, self::wake);
+        park(progress);
+        alarm.cancel();
+      }
+    }
+  }
+
+  private Result withCodecOrMalformed(ProgressReporter progress, EngineRuntime.EngineThread self, Result sealed)
+      throws WorkerFailure, InterruptedException {
+    try {
+      return withCodec(progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
+    } catch (PayloadException unreadable) {
+      throw malformed(unreadable);
+    }
+  }
+
+  /** Validates a worker's result, and returns its value or throws its failure. */
+  @SuppressWarnings({"unchecked", "NullAway"}) // The value is decoded as T, and is null only if T allows that.
+  private T accept(TaskReport report, EffectContext effect, Result result) throws WorkerFailure {
+    if (result instanceof Result.Value value && value.json().length > maxPayloadBytes()) {
+      throw reject(Tasks.Verdict.TOO_LARGE, TaskProtocol.oversized(type.toString(), value.json().length, maxPayloadBytes()));
+    }
+    try {
+      report.counts().forEach(effect.counts()::add);
+      if (result instanceof Result.Value value) {
+        return (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
+      }
+      checkFailure((Result.Failure) result);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (RuntimeException | Error invalid) {
+      throw malformed(invalid);
+    }
+    throw failureOfWorker((Result.Failure) result);
+  }
+
+  private static WorkerFailure failureOfWorker(Result.Failure failure) {
+    return new WorkerFailure(failure);
+  }
+
+  /** Rejects a failure that would not fit into the journal, or that every replica's retry loop would fail to read. */
+  private void checkFailure(Result.Failure failure) {
+    int bytes = failure.encodeFailure().getSerializedSize();
+    if (bytes > TaskProtocol.MAX_FAILURE_BYTES) {
+      throw new PayloadException("the failure of " + type + " has " + bytes + " bytes, and may have " + TaskProtocol.MAX_FAILURE_BYTES);
+    }
+    if (failure.type().isEmpty()) {
+      throw new PayloadException("the failure of " + type + " has no type");
+    }
+    if (failure.type().equals(RetryLaterException.class.getName())
+        && !failure.origin().fields().getOrDefault("delayMs", "0").matches("\\d{1,18}")) {
+      throw new PayloadException("the failure of " + type + " has a retry delay that is not a number of milliseconds");
+    }
+  }
+
+  private WorkerFailure malformed(Throwable why) {
+    return reject(Tasks.Verdict.MALFORMED, TaskProtocol.unrecordable(Result.Failure.of(why)));
+  }
+
+  private WorkerFailure reject(Tasks.Verdict verdict, Result.Failure failure) {
+    // A decoding error may quote the value, and responses are not sealed.
+    boolean quotes = verdict == Tasks.Verdict.MALFORMED && envelopes.areSecret();
+    String message = quotes ? "the result of " + type + " cannot be read: see the workflow's description" : failure.message();
+    offer.rejectResult(new Tasks.Receipt(verdict, message));
+    return new WorkerFailure(failure);
+  }
+}

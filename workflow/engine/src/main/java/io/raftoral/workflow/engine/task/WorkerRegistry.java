@@ -1,0 +1,62 @@
+package io.raftoral.workflow.engine.task;
+
+import io.raftoral.workflow.TaskStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The workers that have recently contacted this node. Only operators and meters read it, so a worker beyond its bounds
+ * is served but not listed. Guarded by the board's lock.
+ */
+final class WorkerRegistry {
+  /** Three times the longest interval between a worker's requests. */
+  private static final long EXPIRY_MS = 15_000;
+
+  /** The limit on task names, summed over all workers. It keeps a status response within the transport's limit. */
+  private static final int MAX_NAMES = 8_192;
+
+  /** Least recently seen first. */
+  private final LinkedHashMap<String, Contact> workers = new LinkedHashMap<>();
+
+  private int names;
+
+  private record Contact(List<String> tasks, long seenMs) {}
+
+  /** Records a request of a worker that handles the given tasks. */
+  void seen(String worker, List<String> tasks, long nowMs) {
+    forget(worker);
+    expire(nowMs);
+    if (!worker.isEmpty() && names + tasks.size() <= MAX_NAMES) {
+      workers.put(worker, new Contact(tasks, nowMs));
+      names += tasks.size();
+    }
+  }
+
+  private void forget(String worker) {
+    Contact contact = workers.remove(worker);
+    names -= contact == null ? 0 : contact.tasks().size();
+  }
+
+  private void expire(long nowMs) {
+    while (!workers.isEmpty() && nowMs - workers.firstEntry().getValue().seenMs() > EXPIRY_MS) {
+      forget(workers.firstEntry().getKey());
+    }
+  }
+
+  /** Returns the workers, sorted by name, with the number of executions that {@code running} has for each. */
+  List<TaskStatus.ConnectedWorker> list(Map<String, Integer> running, long nowMs) {
+    expire(nowMs);
+    List<TaskStatus.ConnectedWorker> all = new ArrayList<>();
+    workers.forEach(
+        (name, contact) ->
+            all.add(
+                new TaskStatus.ConnectedWorker(
+                    name, contact.tasks(), running.getOrDefault(name, 0), Duration.ofMillis(nowMs - contact.seenMs()))));
+    all.sort(Comparator.comparing(TaskStatus.ConnectedWorker::name));
+    return all;
+  }
+}
