@@ -1,7 +1,10 @@
 package io.raftoral.workflow;
 
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts and restores nodes on behalf of {@link NodeBuilder}. This is a service provider interface, implemented by the
@@ -28,4 +31,26 @@ public interface NodeProvider {
 
   /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);
+
+  /**
+   * The settings of a {@link Replayer}.
+   *
+   * @param export whether the file is an exported run instead of a backup
+   * @param workflowId the only workflow to replay; null for all
+   * @param timeout the limit for each run; null for the default
+   */
+  record Replay(
+      Path file,
+      boolean export,
+      List<WorkflowType<?, ?>> types,
+      List<WorkflowInterceptor> interceptors,
+      @Nullable ValueCodec valueCodec,
+      RunLimits limits,
+      @Nullable String workflowId,
+      @Nullable Duration timeout) {}
+
+  /** Replays the runs in a file; see {@link Replayer#replay()}. */
+  default ReplayReport replay(Replay replay) {
+    throw new UnsupportedOperationException("this provider cannot replay " + replay.file());
+  }
 }

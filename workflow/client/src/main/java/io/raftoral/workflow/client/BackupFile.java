@@ -38,9 +38,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A part is what the engine's image of a state gives, whose version is its first byte. A file without its end is none:
  * it is written under another name and gets its own when it is complete and durable.
+ *
+ * <p>An exported run has the same layout, but starts with {@code "raftoral-export"} so that it cannot be restored.
  */
 public final class BackupFile {
   private static final byte[] MAGIC = "raftoral-backup".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] EXPORT_MAGIC = "raftoral-export".getBytes(StandardCharsets.US_ASCII);
   private static final byte VERSION = 1;
   private static final byte HEADER = 1;
   private static final byte PART = 2;
@@ -94,7 +97,19 @@ public final class BackupFile {
    *     been told by then
    */
   public static Backup read(Path file, Consumer<byte[]> parts) {
+    return read(file, MAGIC, "is no backup of a cluster", parts);
+  }
+
+  /** Like {@link #read}, for an exported run. */
+  public static Backup readExport(Path file, Consumer<byte[]> parts) {
+    return read(file, EXPORT_MAGIC, "is not an exported run", parts);
+  }
+
+  private static Backup read(Path file, byte[] magic, String ifOtherKind, Consumer<byte[]> parts) {
     try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
+      if (!Arrays.equals(in.readNBytes(magic.length), magic)) {
+        throw new ConfigurationException("file " + file + " " + ifOtherKind + "; check the path");
+      }
       return read(file, in, parts);
     } catch (EOFException e) {
       throw damaged(file, "it is cut off", e);
@@ -106,9 +121,6 @@ public final class BackupFile {
   }
 
   private static Backup read(Path file, DataInputStream in, Consumer<byte[]> parts) throws IOException {
-    if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
-      throw new ConfigurationException("file " + file + " is no backup of a cluster; check the path");
-    }
     int version = in.readUnsignedByte();
     if (version != VERSION) {
       throw new ConfigurationException(
@@ -171,13 +183,23 @@ public final class BackupFile {
    * @param source asks the cluster for a part; throws what the caller is to see
    */
   public static Backup fetch(Path file, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
+    return fetch(file, MAGIC, stale, source);
+  }
+
+  /** Like {@link #fetch}, for a source that returns only the records of one run. */
+  static void fetchExport(Path file, Function<Request.TakeBackup, Answer.BackupPart> source) {
+    var ignored = fetch(file, EXPORT_MAGIC, false, source);
+  }
+
+  private static Backup fetch(
+      Path file, byte[] magic, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
     if (Files.exists(file)) {
       throw new ConfigurationException("file " + file + " exists, and no backup is overwritten; choose another name");
     }
     try {
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
         Answer.BackupPart first = source.apply(new Request.TakeBackup("", new byte[0], stale));
-        try (BackupFile.Writer writer = new Writer(file, first.header())) {
+        try (BackupFile.Writer writer = new Writer(file, magic, first.header())) {
           if (rest(first, stale, writer, source)) {
             return writer.complete();
           }
@@ -223,14 +245,14 @@ public final class BackupFile {
      *
      * @param header as {@link BackupFile#header} makes it
      */
-    Writer(Path file, byte[] header) throws IOException {
+    Writer(Path file, byte[] magic, byte[] header) throws IOException {
       this.file = file;
       this.header = header;
       partial = file.resolveSibling(file.getFileName() + ".partial");
       out =
           FileChannel.open(
               partial, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);
-      write(ByteBuffer.wrap(MAGIC), ByteBuffer.wrap(new byte[] {VERSION}));
+      write(ByteBuffer.wrap(magic), ByteBuffer.wrap(new byte[] {VERSION}));
       record(HEADER, header);
     }
 

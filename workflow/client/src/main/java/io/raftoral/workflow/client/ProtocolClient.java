@@ -58,6 +58,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The client API over the client protocol. The embedded and the remote client differ in their {@link Requester} alone. */
@@ -514,6 +515,11 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public Backup backup(Path file, boolean stale) {
     return BackupFile.fetch(file, stale, wanted -> ask(wanted, Answer.BackupPart.class));
+  }
+
+  /** Writes an exported run; {@code selection} reduces each part of the state to that run. */
+  public void export(Path file, UnaryOperator<Answer.BackupPart> selection) {
+    BackupFile.fetchExport(file, wanted -> selection.apply(ask(wanted, Answer.BackupPart.class)));
   }
 
   /**

@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -58,8 +57,7 @@ public final class VersionProbe {
   VersionProbe(RunServices services, SleepingRuns sleeping) {
     this.services = services;
     this.sleeping = sleeping;
-    watchdog = new Watchdog(services.withOnlyListener(services.changeListener()), List.of());
-    watchdog.setDivergenceReporter(report -> {});
+    watchdog = Watchdog.silent(services);
   }
 
   /** The change IDs that any workflow code has reached on this node. */

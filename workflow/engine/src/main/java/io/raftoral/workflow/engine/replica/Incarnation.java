@@ -94,6 +94,9 @@ public final class Incarnation {
   /** Why this incarnation was discarded, or null. Written under the lock; also read without it, to stop early. */
   private volatile @Nullable String discardReason;
 
+  /** Whether the code has run to its end. */
+  private volatile boolean mainEnded;
+
   Incarnation(RunHost host, RunServices services, long number) {
     this.host = host;
     this.services = services;
@@ -283,7 +286,17 @@ public final class Incarnation {
   /** Starts the main branch. */
   void start() {
     main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
-    main.start(host.info().workflowId(), () -> execution.run(host::isTimedOut));
+    main.start(host.info().workflowId(), () -> {
+      execution.run(host::isTimedOut);
+      mainEnded = true;
+    });
+  }
+
+  /** Whether every branch has ended, or is parked at the end of its journal. */
+  boolean hasReplayedAll() {
+    return mainEnded
+        || branches().stream()
+            .allMatch(branch -> branch.isFinished() || !branch.isRunning() && branch.journal().hasReplayedAll());
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */

@@ -204,7 +204,7 @@ public final class RunHost implements GuardedRun {
       if (current == null) {
         return false;
       }
-      return current.branches().stream().allMatch(branch -> branch.isFinished() || !branch.isRunning()) ? true : null;
+      return current.hasReplayedAll() ? true : null;
     }
   }
 

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * Tracks the runs that are blocked or stuck on this node.
@@ -62,7 +63,27 @@ public final class Watchdog {
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
   private @Nullable Consumer<Request.Diverged> divergenceReporter;
 
+  private final Logger log;
+  private volatile Consumer<RunInfo> blockedObserver = _ -> {};
+
   public Watchdog(RunServices services, Collection<RunHost> hosts) {
+    this(services, hosts, LOG);
+  }
+
+  /** Returns a watchdog for replays that only inspect a run. It keeps their problems, but reports them nowhere. */
+  public static Watchdog silent(RunServices services) {
+    Watchdog watchdog = new Watchdog(services.withOnlyListener(services.changeListener()), List.of(), NOPLogger.NOP_LOGGER);
+    watchdog.setDivergenceReporter(_ -> {});
+    return watchdog;
+  }
+
+  /** Sets the callback for replicas that become blocked. It must be fast: the run's lock is held. */
+  public void setBlockedObserver(Consumer<RunInfo> observer) {
+    blockedObserver = observer;
+  }
+
+  private Watchdog(RunServices services, Collection<RunHost> hosts, Logger log) {
+    this.log = log;
     this.services = services;
     this.hosts = hosts;
     stuckAfterMs = services.config().stuckAfterMs();
@@ -111,7 +132,7 @@ public final class Watchdog {
       if (branchesInKeyWait++ == 0 && !ended) {
         keyWait = RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, cause.getMessage() + "; the run resumes when the key is available");
         String node = services.config().node();
-        LOG.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
+        log.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
         countAsBlocked();
         services.listener().runBlocked(node, info.workflowId(), keyWait);
       }
@@ -155,19 +176,20 @@ public final class Watchdog {
       }
       updateStuck(null);
       String node = services.config().node();
-      LOG.warn("{} is blocked on node {}: {}", info, node, what.message());
+      log.warn("{} is blocked on node {}: {}", info, node, what.message());
       if (!ended) {
         blocked = what;
         countAsBlocked();
       }
       services.listener().runBlocked(node, info.workflowId(), what);
+      blockedObserver.accept(info);
     }
 
     /** Reports a divergence that does not block the replica. Only the first is reported, since it may recur often. */
     public void reportNonBlockingDivergence(RunProblem what) {
       if (!divergenceReported) {
         divergenceReported = true;
-        LOG.warn("{} on node {}: {}", info, services.config().node(), what.message());
+        log.warn("{} on node {}: {}", info, services.config().node(), what.message());
         reportDivergence(info, what);
       }
     }
@@ -304,7 +326,7 @@ public final class Watchdog {
     }
     if (problem != null && found) {
       String node = services.config().node();
-      LOG.warn("{} on node {}: {}\n\tat {}", host.info(), node, problem.message(), String.join("\n\tat ", problem.stack()));
+      log.warn("{} on node {}: {}\n\tat {}", host.info(), node, problem.message(), String.join("\n\tat ", problem.stack()));
       services.listener().runStuck(node, host.info().workflowId(), problem);
     }
     return busy;

@@ -1,0 +1,200 @@
+package io.raftoral.workflow.engine.lifecycle;
+
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.operation.RunCode;
+import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.Watchdog;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replays stored runs without side effects, whether they are awake, sleeping, queued or finished.
+ *
+ * <p>Each replay uses a private replica that is never told of ownership. Like a shadow, it reads outcomes from the
+ * journal and parks at the end, so it cannot execute an effect or propose a command. It does not wake the run, and its
+ * problems are returned to the caller instead of being logged or counted. Thread-safe.
+ */
+public final class JournalReplays {
+  /** Further replays wait in a queue, which each caller bounds by limiting its outstanding requests. */
+  private static final int MAX_CONCURRENT = 8;
+
+  /** Code that loops leaks a thread with every replay, so a type is left out after this many recent timeouts. */
+  private static final int MAX_TIMEOUTS_PER_TYPE = 4;
+
+  private static final long TIMEOUT_MEMORY_MS = TimeUnit.MINUTES.toMillis(10);
+  private static final long MAX_POLL_MS = 50;
+
+  private final RunServices services;
+  private final SleepingRuns sleeping;
+  private final Watchdog watchdog;
+  private final Semaphore capacity = new Semaphore(MAX_CONCURRENT);
+  private final Queue<Replay> queued = new ConcurrentLinkedQueue<>();
+  private final AtomicLong sequence = new AtomicLong();
+  private final Map<Long, RunHost> running = new ConcurrentSkipListMap<>();
+  private final Map<TypeVersion, Integer> recentTimeouts = new ConcurrentHashMap<>();
+  private volatile boolean stopped;
+
+  JournalReplays(RunServices services, SleepingRuns sleeping) {
+    this.services = services.withOnlyListener(services.changeListener());
+    this.sleeping = sleeping;
+    watchdog = Watchdog.silent(services);
+  }
+
+  /**
+   * Replays a run's journal as it is stored now. Does not block.
+   *
+   * @param timeoutMs the limit for the replay itself, excluding its time in the queue
+   * @return a future that never fails, and does not complete if the node stops
+   */
+  public CompletableFuture<ReplayResult> replay(int slot, long run, long timeoutMs) {
+    Replay replay = new Replay(slot, run, timeoutMs);
+    queued.add(replay);
+    startQueued();
+    return replay.result;
+  }
+
+  private void startQueued() {
+    while (!stopped && !queued.isEmpty() && capacity.tryAcquire()) {
+      Replay next = queued.poll();
+      if (next == null) {
+        capacity.release();
+      } else {
+        var _ = services.runtime().spawn("replay", next::start);
+      }
+    }
+  }
+
+  /** Ends all replays because the node is stopping; see {@link RunHost#stop}. */
+  void stop(boolean abandon) {
+    stopped = true;
+    running.values().forEach(host -> host.stop(abandon));
+  }
+
+  private final class Replay {
+    private final long id = sequence.incrementAndGet();
+    private final int slot;
+    private final long run;
+    private final long timeoutMs;
+    private final CompletableFuture<ReplayResult> result = new CompletableFuture<>();
+
+    Replay(int slot, long run, long timeoutMs) {
+      this.slot = slot;
+      this.run = run;
+      this.timeoutMs = timeoutMs;
+    }
+
+    /** Reads the store, so it runs on its own thread. */
+    void start() {
+      ReplayResult immediate;
+      try {
+        immediate = tryStart();
+      } catch (RuntimeException e) {
+        immediate = new ReplayResult.Inconclusive("the run could not be read: " + e);
+      }
+      if (immediate != null) {
+        finish(immediate);
+      }
+    }
+
+    /** Returns null if the replay has started, and otherwise its result. */
+    private @Nullable ReplayResult tryStart() {
+      RunInfo info = services.reader().info(slot, run);
+      RunHead head = services.reader().headOrNull(slot, run);
+      if (info == null || head == null) {
+        return new ReplayResult.Skipped();
+      }
+      RunCode code = new RunCode(services, info);
+      String missingCode = code.missingCodeMessage();
+      if (missingCode != null) {
+        return code.mayBeMissing()
+            ? new ReplayResult.Skipped()
+            : new ReplayResult.Blocked(RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missingCode));
+      }
+      if (recentTimeouts.getOrDefault(typeOf(info), 0) >= MAX_TIMEOUTS_PER_TYPE) {
+        return new ReplayResult.Inconclusive("not replayed, because other runs of its type have timed out");
+      }
+      RunHost host = new RunHost(services, info, head, code, Ownership.PASSIVE, sleeping, watchdog);
+      running.put(id, host);
+      if (stopped) {
+        host.stop(false);
+      } else {
+        host.startProbe();
+        schedulePoll(host, services.runtime().nanoTime(), 1);
+      }
+      return null;
+    }
+
+    private void schedulePoll(RunHost host, long startedNanos, long delayMs) {
+      var _ = services.runtime().schedule(delayMs, () -> poll(host, startedNanos, delayMs));
+    }
+
+    private void poll(RunHost host, long startedNanos, long lastDelayMs) {
+      if (stopped) {
+        return;
+      }
+      ReplayResult found = resultOf(host);
+      if (found == null && TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - startedNanos) > timeoutMs) {
+        countTimeout(typeOf(host.info()));
+        found =
+            new ReplayResult.Inconclusive(
+                "the replay did not finish within " + timeoutMs + " ms; the workflow code may loop or block");
+      }
+      if (found == null) {
+        schedulePoll(host, startedNanos, Math.min(MAX_POLL_MS, 2 * lastDelayMs));
+      } else {
+        host.closeAndDiscard();
+        finish(found);
+      }
+    }
+
+    private void finish(ReplayResult found) {
+      running.remove(id);
+      capacity.release();
+      result.complete(found);
+      startQueued();
+    }
+  }
+
+  /** Returns null while the replica is still replaying. */
+  private static @Nullable ReplayResult resultOf(RunHost host) {
+    try (ShortLock _ = host.hold()) {
+      Boolean complete = host.isReplayComplete();
+      if (complete == null) {
+        return null;
+      }
+      if (complete) {
+        return new ReplayResult.Replayed();
+      }
+      RunProblem problem = host.blockage().problem();
+      if (problem != null) {
+        return new ReplayResult.Blocked(problem);
+      }
+      return host.isClosed()
+          ? new ReplayResult.Skipped()
+          : new ReplayResult.Inconclusive("the node is in safe mode, or suspects the run of crashing it");
+    }
+  }
+
+  private void countTimeout(TypeVersion type) {
+    recentTimeouts.merge(type, 1, Integer::sum);
+    services.runtime().schedulePoll(TIMEOUT_MEMORY_MS, () -> recentTimeouts.merge(type, -1, Integer::sum));
+  }
+
+  private static TypeVersion typeOf(RunInfo info) {
+    return new TypeVersion(info.type(), info.version());
+  }
+}
