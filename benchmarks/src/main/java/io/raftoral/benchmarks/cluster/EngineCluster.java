@@ -146,6 +146,11 @@ public final class EngineCluster implements AutoCloseable {
     return node(awaitActive()).client();
   }
 
+  /** Connects a client to all nodes over TCP, as another process would. The caller closes it. */
+  public RaftoralClient connect() {
+    return RaftoralClient.connect(List.copyOf(addresses.values()), CLIENT_TIMEOUT);
+  }
+
   /** Makes a queue. A cluster that has just been founded refuses that until all of its members have said what they know. */
   public void putQueue(String name, QueueLimits limits) {
     Await.until(

@@ -100,6 +100,11 @@ public final class WorkflowLoad implements AutoCloseable {
     }
   }
 
+  /** Connects a client over TCP. The caller closes it. */
+  public RaftoralClient connect() {
+    return cluster.connect();
+  }
+
   /** Makes a queue. */
   public void putQueue(String name, QueueLimits limits) {
     cluster.putQueue(name, limits);

@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
           + " temporal-server.",
       "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
       "Transactional steps: raftoral-rows, dbos-rows.",
-      "Five-step workflows: raftoral-five, restate-five, dbos-five, temporal-five, temporal-five-workers.",
+      "Five-step workflows: raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
+          + " temporal-five-workers.",
     },
     footer = {
       "",

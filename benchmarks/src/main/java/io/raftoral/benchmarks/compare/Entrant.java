@@ -61,6 +61,8 @@ public record Entrant(
               "1 PostgreSQL, synced; JdbcStepFactory.txStep"),
           new Entrant("raftoral-five", "Raftoral, side effects", Discipline.FIVE_STEPS, RaftoralTrial.SERVICE_EFFECTS,
               true, OURS, "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s"),
+          new Entrant("raftoral-five-workers", "Raftoral, tasks", Discipline.FIVE_STEPS, Contender.WORKERS, true, OURS,
+              "3 nodes, synced; Owners.EVERY_NODE; finished runs are deleted after 10 s; 1 worker"),
           new Entrant("restate-five", "Restate", Discipline.FIVE_STEPS, "", true, PEERS + "restate.RestateTrial",
               "1 node, synced; a service handler"),
           new Entrant("dbos-five", "DBOS Transact", Discipline.FIVE_STEPS, "", true, PEERS + "dbos.DbosTrial",

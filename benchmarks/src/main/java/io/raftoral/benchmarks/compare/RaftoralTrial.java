@@ -6,6 +6,9 @@ import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.cluster.WorkflowLoad;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 
@@ -36,6 +39,7 @@ final class RaftoralTrial {
       case EFFECT_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.EFFECT));
       case SERVICE_EFFECTS -> new Working(
           service(plan, new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT)));
+      case Contender.WORKERS -> withWorker(plan);
       case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> new Queueing(
           new QueueLoad(NODES, plan.directory(), Contender.QUEUE_LETS_RUN, plan.valueBytes(), plan.variant().equals(Contender.THROUGH_QUEUE)));
       default -> throw new IllegalArgumentException("no variant is called " + plan.variant());
@@ -50,6 +54,41 @@ final class RaftoralTrial {
   private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
     return new WorkflowLoad(
         NODES, plan.directory(), type, plan.steps(), node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
+  }
+
+  /** Starts a cluster whose steps are tasks, and one worker in this JVM that takes them over TCP. */
+  private static Contender withWorker(TrialPlan plan) {
+    TaskType<Integer, String> step = TaskType.of("step", Integer.class, String.class).withRetry(RetryPolicy.NONE);
+    WorkflowType<Integer, Integer> type =
+        WorkflowType.of(
+            "steps-task",
+            1,
+            Integer.class,
+            Integer.class,
+            (context, steps) -> {
+              for (int i = 0; i < steps; i++) {
+                context.task(step, i).call();
+              }
+              return steps;
+            });
+    WorkflowLoad workflows = service(plan, type);
+    RaftoralClient client = workflows.connect();
+    String value = "x".repeat(plan.valueBytes() - 2);
+    client.worker().handle(step, (_, _) -> value).concurrency(Contender.WORKER_CONCURRENCY).start();
+    return new Dispatching(workflows, client);
+  }
+
+  private record Dispatching(WorkflowLoad workflows, RaftoralClient workerClient) implements Contender {
+    @Override
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+      return workflows.run(outstanding, warmSeconds, seconds);
+    }
+
+    @Override
+    public void close() {
+      workerClient.close();
+      workflows.close();
+    }
   }
 
   private record Assigning(MapCluster cluster) implements Contender {

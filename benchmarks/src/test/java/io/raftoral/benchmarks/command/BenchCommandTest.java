@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -186,17 +188,19 @@ class BenchCommandTest {
     assertThat(chart).content().contains("<svg");
   }
 
-  @Test
-  void fiveStepWorkflowsAreMeasuredFromStartToResult() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"raftoral-five", "raftoral-five-workers"})
+  void fiveStepWorkflowsAreMeasuredFromStartToResult(String system) throws IOException {
     int code =
-        bench("compare", "--only", "raftoral-five", "--rounds", "1", "--outstanding", "4", "--seconds", "2", "--warm",
+        bench("compare", "--only", system, "--rounds", "1", "--outstanding", "4", "--seconds", "2", "--warm",
             "1", "--prewarm", "0", "--heap", "512m");
     assertThat(code).as(err.toString()).isZero();
     assertThat(figures())
         .singleElement()
         .satisfies(
             each -> {
-              assertThat(each.path("system").asString()).isEqualTo("raftoral-five");
+              assertThat(each.path("system").asString()).isEqualTo(system);
+              assertThat(each.path("perSecond").asDouble()).isPositive();
               assertThat(each.path("p99Micros").asDouble()).isGreaterThanOrEqualTo(each.path("p50Micros").asDouble());
             });
   }
