@@ -28,7 +28,7 @@ final class ConsoleFlags {
   @Option(
       names = "--console-tokens",
       paramLabel = "FILE",
-      description = "Who may use the console with a token: a line \"operator NAME TOKEN\" or \"reader NAME TOKEN\" for each.")
+      description = "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader or worker.")
   private @Nullable Path tokens;
 
   @Option(

@@ -17,7 +17,6 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
@@ -111,8 +110,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       ChannelSink body = new ChannelSink(ctx.channel(), limits.stallTime());
       sink = body;
       answering = Thread.ofVirtual().name("raftoral-http").start(() -> answer(ctx, plain, body, chunks));
-      if (request.method().equals(HttpMethod.GET)) {
-        // What changes something is carried out to its end, whoever listens.
+      if (handler.isCancelledOnDisconnect(plain)) {
         ReadAhead.begin(ctx);
       }
     }

@@ -57,6 +57,14 @@ public final class HttpServer implements AutoCloseable {
   public interface Handler {
     /** Answers a request. What it throws becomes status 500, and is logged. */
     HttpAnswer handle(HttpRequest request);
+
+    /**
+     * Returns whether the server watches the connection during a request, and interrupts {@link #handle} as soon as the
+     * client disconnects. By default a request that may change something runs to its end. Must not block.
+     */
+    default boolean isCancelledOnDisconnect(HttpRequest request) {
+      return request.method().equals("GET");
+    }
   }
 
   /**

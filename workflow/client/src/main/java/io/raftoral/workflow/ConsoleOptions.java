@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param listen the listen address as {@code host:port}; port 0 picks a free port
  * @param tls the console's certificate, which must match its host name for browsers, and the CA of client certificates.
  *     Null for plaintext, which is allowed only on loopback
- * @param tokens a file with one token per line, as {@code operator NAME TOKEN} or {@code reader NAME TOKEN}; null for
- *     none
+ * @param tokens a file with one token per line, as {@code ROLE NAME TOKEN} where the role is operator, reader or
+ *     worker; null for none
  * @param readers the names of clients whose certificates grant read-only access
  * @param hosts additional host names through which browsers reach the console, such as that of a reverse proxy
  * @param values whether to show values encrypted by the node's {@link ValueCodec}; if false, they are only marked as

@@ -49,7 +49,7 @@ final class ActionRoutes {
         Route.post("/runs", this::start),
         Route.post("/runs/{id}/signals/{name}", this::signal).with("run"),
         Route.post("/runs/{id}/updates/{name}", this::update).with("run"),
-        Route.post("/runs/{id}/queries/{name}", this::query).withRole(Role.READER),
+        Route.post("/runs/{id}/queries/{name}", this::query).alsoFor(Role.READER),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),

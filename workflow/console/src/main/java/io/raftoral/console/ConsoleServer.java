@@ -56,7 +56,9 @@ final class ConsoleServer implements ConsoleProvider.Console {
         new Guard(hosts(options, address, https), https == null && tokens == null, home.cluster(), options.readers(), tokens);
     ClusterRoutes whole = new ClusterRoutes(client, home);
     batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
-    Router router = new Router(BASE, routes(client, batches, whole), guard, new Page(ConsoleServer.class, "page"));
+    // A standalone console decrypts with whatever keys its client was given.
+    boolean hidesValues = home.node() != null && home.codec() != null && !options.values();
+    Router router = new Router(BASE, routes(client, batches, whole, hidesValues), guard, new Page(ConsoleServer.class, "page"));
     try {
       server =
           new HttpServer(
@@ -87,7 +89,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
   }
 
   /** Everything that the interface offers; {@code openapi.yaml} has the same. */
-  static List<Route> routes(RaftoralClient client, Batches batches, ClusterRoutes whole) {
+  static List<Route> routes(RaftoralClient client, Batches batches, ClusterRoutes whole, boolean hidesValues) {
     RaftoralClient strict = client.strict();
     return Stream.of(
             whole.routes(),
@@ -97,7 +99,8 @@ final class ConsoleServer implements ConsoleProvider.Console {
             new JournalRoutes(client).routes(),
             new ActionRoutes(strict).routes(),
             new ScheduleRoutes(strict).routes(),
-            new QueueRoutes(client).routes())
+            new QueueRoutes(client).routes(),
+            new TaskRoutes(client, hidesValues).routes())
         .flatMap(List::stream)
         .toList();
   }

@@ -25,7 +25,7 @@ info:
     to do. Where `retryable` is true the request was certainly not carried out, and may succeed later: see `Retry-After`.
 
     **Who may.** On loopback everybody. Elsewhere the console needs TLS, and a client certificate or a token. A reader may send
-    `GET`, queries and dry runs. A browser's request has to come from the console's own page.
+    `GET`, queries and dry runs. A worker token is valid only for `/tasks` and `/completions`. A browser's request has to come from the console's own page.
 
     What is added later are new paths, parameters, fields, event names and codes: ignore those that you do not know.
 servers:
@@ -41,6 +41,7 @@ tags:
   - {name: batches, description: "One action on many runs"}
   - {name: schedules, description: "What starts runs again and again"}
   - {name: queues, description: "Where runs and side effects wait for their turn"}
+  - {name: tasks, description: "The worker protocol, and completion by token"}
 
 paths:
   /session:
@@ -847,12 +848,103 @@ paths:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
 
+  /tasks:
+    get:
+      tags: [tasks]
+      operationId: listTasks
+      summary: Open tasks and connected workers, summed over the nodes
+      parameters:
+        - {name: task, in: query, description: "Only this task and its workers", schema: {type: string}}
+      responses:
+        "200":
+          description: The counts omit the nodes in `unresponsiveNodes`
+          content: {application/json: {schema: {$ref: "#/components/schemas/TaskList"}}}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /tasks/take:
+    post:
+      tags: [tasks]
+      operationId: takeTasks
+      summary: Wait for tasks and lease them
+      description: |
+        A long poll. Nothing is leased after the caller has disconnected. The lease starts before the response is sent, so
+        a worker that has waited should send a heartbeat before it starts a task.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/TakeRequest"}}}
+      responses:
+        "200":
+          description: The executions; none if no task arrived in time
+          content: {application/json: {schema: {$ref: "#/components/schemas/Taken"}}}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /tasks/{execution}/heartbeat:
+    parameters: [{$ref: "#/components/parameters/execution"}]
+    post:
+      tags: [tasks]
+      operationId: sendHeartbeat
+      summary: Renew an execution's lease, and optionally report progress
+      description: |
+        Status 410 means that the worker must stop the task.
+      requestBody:
+        required: false
+        content: {application/json: {schema: {$ref: "#/components/schemas/Heartbeat"}}}
+      responses:
+        "200": {$ref: "#/components/responses/Accepted"}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /tasks/{execution}/result:
+    parameters: [{$ref: "#/components/parameters/execution"}]
+    post:
+      tags: [tasks]
+      operationId: sendResult
+      summary: End an execution with a value or a failure
+      description: |
+        The first result wins, and sending it again is safe. An accepted result is in the node's memory and not committed
+        yet: if the node fails now, the task may be executed again.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/TaskResult"}}}
+      responses:
+        "200": {$ref: "#/components/responses/Accepted"}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /tasks/{execution}/release:
+    parameters: [{$ref: "#/components/parameters/execution"}]
+    post:
+      tags: [tasks]
+      operationId: releaseExecution
+      summary: Return an execution that was never started
+      description: |
+        Another worker receives the task in the same attempt. Never release a task whose code has started.
+      responses:
+        "200": {$ref: "#/components/responses/Accepted"}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /completions/{token}:
+    parameters:
+      - {name: token, in: path, required: true, description: "The value of `Completion.token()`", schema: {type: string}}
+    post:
+      tags: [tasks]
+      operationId: sendCompletion
+      summary: Respond to a completion that a workflow waits for
+      description: |
+        The response is committed when this returns. The first response wins: the same one again succeeds, and a different
+        one is rejected with `ID_IN_USE`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/CompletionResponse"}}}
+      responses:
+        "200": {$ref: "#/components/responses/Accepted"}
+        default: {$ref: "#/components/responses/Problem"}
+
 components:
   securitySchemes:
     token: {type: http, scheme: bearer, description: "A token that the console was given, for operators or for readers"}
     certificate: {type: mutualTLS, description: "A certificate of the cluster's authority"}
 
   parameters:
+    execution: {name: execution, in: path, required: true, description: "The `id` of an execution", schema: {type: string}}
     id:
       name: id
       in: path
@@ -1073,17 +1165,23 @@ components:
     Answered:
       description: The run's answer
       content: {application/json: {schema: {$ref: "#/components/schemas/Answered"}}}
+    Accepted:
+      description: The report was accepted
+      content: {application/json: {schema: {type: object, required: [accepted], properties: {accepted: {type: boolean}}}}}
     Problem:
       description: |
         | status | `code` |
         |--:|---|
         | 400 | `BAD_REQUEST`, `LIMIT_EXCEEDED` |
         | 401 | `UNAUTHENTICATED` |
-        | 403 | `FORBIDDEN`: a reader, or a request of another page |
+        | 403 | `FORBIDDEN`: the caller's role does not allow it, or the request is cross-origin |
         | 421 | `FORBIDDEN`: the console is called by a name that it does not have |
         | 404 | `NOT_FOUND`, `UNKNOWN_WORKFLOW`, `UNKNOWN_TYPE` |
         | 405, 406, 413, 415 | `BAD_REQUEST` |
         | 409 | `ID_IN_USE`, `RUN_ENDED` |
+        | 409 | `DUPLICATE_RESULT`: the execution already has a result, and this one was ignored |
+        | 410 | `EXECUTION_GONE`: the execution has ended; stop the task |
+        | 413, 422 | `RESULT_TOO_LARGE`, `RESULT_MALFORMED`: the task has failed, and is not retried |
         | 422 | `UPDATE_REFUSED` |
         | 429, 503 | `OVERLOADED`, `NO_LEADER`, `UNAVAILABLE`: not carried out, try again |
         | 500 | `FAILED`: a defect, see the console's log |
@@ -1118,6 +1216,107 @@ components:
     Status:
       type: string
       enum: [RUNNING, COMPLETED, FAILED, CANCELLED, TERMINATED, TIMED_OUT, CONTINUED_AS_NEW]
+
+    TaskList:
+      type: object
+      required: [demand, tasks, workers, unresponsiveNodes]
+      properties:
+        demand: {type: integer, format: int64, description: "The sum of `demand` over `tasks`, for autoscalers"}
+        tasks:
+          type: array
+          items:
+            type: object
+            required: [task, waiting, running, demand, workers, oldestAgeMs, oldestWorkflow]
+            properties:
+              task: {type: string}
+              waiting: {type: integer, description: "Tasks that wait for a worker; not those that wait for a queue permit or a retry"}
+              running: {type: integer, description: "Tasks that are leased to workers"}
+              demand: {type: integer, format: int64, description: "Waiting plus running tasks"}
+              workers: {type: integer, description: "Connected workers that handle this task"}
+              oldestAgeMs: {type: integer, format: int64, description: "The age of the oldest waiting task; 0 if none waits"}
+              oldestWorkflow: {type: [string, "null"], description: "The workflow ID of that task"}
+        workers:
+          type: array
+          items:
+            type: object
+            required: [worker, tasks, running, lastSeenMs]
+            properties:
+              worker: {type: string}
+              tasks: {type: array, items: {type: string}}
+              running: {type: integer}
+              lastSeenMs: {type: integer, format: int64, description: "The time since its last request"}
+        unresponsiveNodes: {type: array, items: {type: string}, description: "Nodes that did not respond or run an older release"}
+
+    TakeRequest:
+      type: object
+      required: [worker, tasks]
+      properties:
+        worker: {type: string, description: "The name of this process: 1 to 128 ASCII letters, digits, dots, underscores and dashes"}
+        tasks: {type: array, minItems: 1, maxItems: 256, items: {type: string}, description: "The names of the tasks that it handles"}
+        max: {type: integer, minimum: 1, maximum: 1000, default: 1, description: "The worker's free capacity"}
+        leaseMs: {type: integer, minimum: 1000, maximum: 600000, default: 10000, description: "How long the node waits for each heartbeat"}
+        waitMs: {type: integer, minimum: 0, maximum: 30000, default: 20000, description: "How long to wait for a task"}
+
+    Taken:
+      type: object
+      required: [executions]
+      properties:
+        executions: {type: array, items: {$ref: "#/components/schemas/Execution"}}
+
+    Execution:
+      type: object
+      description: One attempt of a task, leased to one worker
+      required: [id, task, input, workflow, workflowType, attempt, idempotencyKey, operationKey, fencingToken, headers, leaseMs]
+      properties:
+        id: {type: string, description: "Identifies the execution at every console of the cluster"}
+        task: {type: string}
+        input: {description: "Any JSON value"}
+        progress: {description: "The latest progress of an earlier attempt; absent if there is none"}
+        workflow: {type: string, description: "The workflow ID"}
+        workflowType: {type: string}
+        attempt: {type: integer, description: "Starts at 1"}
+        idempotencyKey: {type: string, description: "The same for every execution of this attempt"}
+        operationKey: {type: string, description: "The same for all attempts of the task; deduplicate by this key"}
+        fencingToken: {type: integer, format: int64, description: "Increases when the workflow moves to another owner"}
+        headers: {type: object, additionalProperties: {type: string}}
+        leaseMs: {type: integer}
+
+    Heartbeat:
+      type: object
+      properties:
+        progress: {description: "Any JSON value but null. A later attempt receives it, and it resets the task's heartbeat timeout"}
+
+    TaskResult:
+      type: object
+      description: Exactly one of `value` and `failure`
+      properties:
+        value: {description: "JSON for the task's result type; null for a task without a result"}
+        failure:
+          type: object
+          required: [type]
+          properties:
+            type: {type: string, description: "The failure type that the workflow sees, such as an exception's class name"}
+            message: {type: string}
+            retryable: {type: boolean, default: true, description: "False fails the task regardless of its retry policy"}
+            retryAfterMs: {type: integer, format: int64, minimum: 0, description: "The minimum delay before the next attempt"}
+            timedOut:
+              type: boolean
+              default: false
+              description: |
+                True if a call timed out and may still take effect. The failure is recorded as `java.util.concurrent.TimeoutException`,
+                and the outcome of an at-most-once task is unknown. Cannot be combined with `retryAfterMs`.
+            fields: {type: object, additionalProperties: true, description: "Further details, by name"}
+
+    CompletionResponse:
+      type: object
+      description: Exactly one of `value` and `failure`
+      properties:
+        value: {description: "JSON for the completion's result type"}
+        failure:
+          type: object
+          required: [message]
+          properties:
+            message: {type: string}
 
     Session:
       type: object
@@ -1357,7 +1556,7 @@ components:
         kind:
           type: string
           description: |
-            `effect`; `retry`, an effect that failed and will be tried again; `timer`, `signal`, `child`, `condition`, `branches`, `queue` and `memory`,
+            `effect`; `retry`, an effect that failed and will be tried again; `timer`, `signal`, `child`, `condition`, `branches`, `queue`, `worker` and `memory`,
             which it waits for; `compute` and `code`, which it runs; `blocked`, if it cannot go on
         name: {type: string}
         since: {type: [string, "null"], format: date-time}

@@ -193,7 +193,8 @@ class InterfaceTest {
         ConsoleServer.routes(
                 console.client(),
                 new Batches(console.client(), null, Envelopes.NONE),
-                new ClusterRoutes(console.client(), new ConsoleProvider.Home("test", null)))
+                new ClusterRoutes(console.client(), new ConsoleProvider.Home("test", null)),
+                false)
             .stream()
             .collect(
                 Collectors.toMap(

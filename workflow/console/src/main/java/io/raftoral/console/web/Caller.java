@@ -15,7 +15,9 @@ public record Caller(String user, Role role) {
     /** Look, ask, and try first. */
     READER,
     /** Everything. */
-    OPERATOR;
+    OPERATOR,
+    /** Take tasks, report their results and respond to completions; nothing else. */
+    WORKER;
 
     /** As people write it. */
     @JsonValue

@@ -13,10 +13,26 @@ import org.jspecify.annotations.Nullable;
  * What answers a method and a path.
  *
  * @param template such as {@code /runs/{id}/journal}, as {@code openapi.yaml} has it
- * @param role that it takes, unless it is a dry run
+ * @param roles the roles that may call it; all others are rejected, except for a reader's dry run
  * @param parameters of the query that it knows; others are refused, since a misspelt filter would show everything
+ * @param traffic how the route is used
  */
-public record Route(String method, String template, Role role, Action action, Set<String> parameters) {
+public record Route(String method, String template, Set<Role> roles, Action action, Set<String> parameters, Traffic traffic) {
+
+  /** Determines how a route's requests are logged and cancelled. */
+  public enum Traffic {
+    /** Changes are written to the audit log. */
+    AUDITED,
+    /** Routine requests of workers, which would flood the audit log. Rejected callers are still logged. */
+    ROUTINE,
+    /** Like {@link #ROUTINE}, and interrupted when the client disconnects. */
+    LONG_POLL
+  }
+
+  /** Creates an audited route for operators and for {@code role}. */
+  public Route(String method, String template, Role role, Action action, Set<String> parameters) {
+    this(method, template, Set.copyOf(List.of(role, Role.OPERATOR)), action, parameters, Traffic.AUDITED);
+  }
 
   /** Answers calls. */
   @FunctionalInterface
@@ -35,21 +51,39 @@ public record Route(String method, String template, Role role, Action action, Se
     return new Route("POST", template, Role.OPERATOR, action, Set.of("dryRun"));
   }
 
+  /** Returns a route of the worker protocol, which has no dry run. */
+  public static Route worker(String template, Action action) {
+    return new Route("POST", template, Set.of(Role.WORKER, Role.OPERATOR), action, Set.of(), Traffic.ROUTINE);
+  }
+
+  /** Returns a copy that is a long poll. */
+  public Route asLongPoll() {
+    return new Route(method, template, roles, action, parameters, Traffic.LONG_POLL);
+  }
+
   /** The same with one more parameter. */
   public Route with(String parameter) {
     Set<String> more = new HashSet<>(parameters);
     more.add(parameter);
-    return new Route(method, template, role, action, Set.copyOf(more));
+    return new Route(method, template, roles, action, Set.copyOf(more), traffic);
   }
 
   /** The same with another method. */
   public Route withMethod(String changed) {
-    return new Route(changed, template, role, action, parameters);
+    return new Route(changed, template, roles, action, parameters, traffic);
   }
 
-  /** The same for another role. */
-  public Route withRole(Role changed) {
-    return new Route(method, template, changed, action, parameters);
+  /** Returns a copy that another role may call too. */
+  public Route alsoFor(Role role) {
+    Set<Role> more = new HashSet<>(roles);
+    more.add(role);
+    return new Route(method, template, Set.copyOf(more), action, parameters, traffic);
+  }
+
+  /** Returns whether the caller is authorized. */
+  boolean allows(Call call) {
+    Role role = call.caller().role();
+    return roles.contains(role) || role == Role.READER && parameters.contains("dryRun") && call.dryRun();
   }
 
   /** The parts of a path that the template names, null if it is another path. Segments are decoded already. */

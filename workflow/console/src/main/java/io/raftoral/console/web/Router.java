@@ -35,6 +35,7 @@ public final class Router implements HttpServer.Handler {
 
   private final String base;
   private final List<Route> routes;
+  private final List<String> longPolls;
   private final Guard guard;
   private final HttpServer.Handler page;
 
@@ -47,6 +48,8 @@ public final class Router implements HttpServer.Handler {
   public Router(String base, List<Route> routes, Guard guard, HttpServer.Handler page) {
     this.base = base;
     this.routes = List.copyOf(routes);
+    longPolls =
+        routes.stream().filter(route -> route.traffic() == Route.Traffic.LONG_POLL).map(route -> base + route.template()).toList();
     this.guard = guard;
     this.page = page;
   }
@@ -78,6 +81,11 @@ public final class Router implements HttpServer.Handler {
     return (answer.body() instanceof HttpAnswer.Streamed ? answer.withHeaders(UNBUFFERED) : answer).withHeaders(HEADERS);
   }
 
+  @Override
+  public boolean isCancelledOnDisconnect(HttpRequest request) {
+    return request.method().equals("GET") || longPolls.contains(request.path());
+  }
+
   private static @Nullable String keyOf(RaftoralException said, @Nullable Call call) {
     return call == null || Problem.of(said).status() != 504 ? null : call.usedKey();
   }
@@ -104,13 +112,12 @@ public final class Router implements HttpServer.Handler {
         others.add(route.method());
         continue;
       }
-      checkParameters(route, query);
       Call found = new Call(request, known, parts, query);
-      call[0] = found;
-      if (known.role().compareTo(route.role()) < 0 && !(route.parameters().contains("dryRun") && found.dryRun())) {
-        throw new ProblemException(
-            403, "FORBIDDEN", known.user() + " may look and try, but not change anything: ask an operator");
+      if (!route.allows(found)) {
+        throw forbidden(known);
       }
+      checkParameters(route, query);
+      call[0] = route.traffic() == Route.Traffic.AUDITED ? found : null;
       return route.action().answer(found);
     }
     if (others.isEmpty()) {
@@ -119,6 +126,14 @@ public final class Router implements HttpServer.Handler {
     return answer(
             Problem.of(new ProblemException(405, "BAD_REQUEST", request.path() + " takes " + String.join(", ", others))))
         .withHeaders(Map.of("Allow", String.join(", ", others)));
+  }
+
+  private static ProblemException forbidden(Caller caller) {
+    String why =
+        caller.role() == Caller.Role.WORKER
+            ? " has a worker token, which is valid only for /tasks and /completions: use a reader or operator token"
+            : " has read-only access: use an operator's token or certificate";
+    return new ProblemException(403, "FORBIDDEN", caller.user() + why);
   }
 
   private static void checkParameters(Route route, Map<String, List<String>> query) {

@@ -9,19 +9,25 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens and whose they are, from a file with a line for each: {@code operator mia TOKEN} or {@code reader wallboard TOKEN}. Empty
- * lines and those that begin with {@code #} say nothing.
+ * Tokens and whose they are, from a file with a line for each: {@code operator mia TOKEN}, {@code reader wallboard TOKEN} or
+ * {@code worker renderer TOKEN}. Empty lines and those that begin with {@code #} say nothing.
  */
 public final class Tokens {
   /** Shorter ones can be guessed. */
   static final int MIN_CHARACTERS = 20;
 
   /** Only digests are kept: neither a heap dump nor the time that a comparison takes shows a token. */
-  private record Known(byte[] digest, Caller caller) {}
+  private record Known(byte[] digest, Caller caller) {
+    /** Returns whether a worker's token would also grant another role. */
+    boolean conflictsWith(Known other) {
+      return Arrays.equals(digest, other.digest) && (caller.role() == Role.WORKER) != (other.caller.role() == Role.WORKER);
+    }
+  }
 
   private final List<Known> known;
 
@@ -47,7 +53,13 @@ public final class Tokens {
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
       if (!line.isEmpty() && !line.startsWith("#")) {
-        known.add(parse(file + ", line " + (i + 1), line.split("\\s+")));
+        String where = file + ", line " + (i + 1);
+        Known added = parse(where, line.split("\\s+"));
+        if (known.stream().anyMatch(added::conflictsWith)) {
+          throw new ConfigurationException(
+              "console: " + where + ": an earlier line gives this token another role; give each role its own token");
+        }
+        known.add(added);
       }
     }
     if (known.isEmpty()) {
@@ -57,15 +69,16 @@ public final class Tokens {
   }
 
   private static Known parse(String where, String[] words) {
-    boolean reader = words[0].equals("reader");
-    if (words.length != 3 || !reader && !words[0].equals("operator")) {
-      throw new ConfigurationException("console: " + where + ": write \"operator NAME TOKEN\" or \"reader NAME TOKEN\"");
+    Role role = Arrays.stream(Role.values()).filter(each -> each.word().equals(words[0])).findFirst().orElse(null);
+    if (words.length != 3 || role == null) {
+      throw new ConfigurationException(
+          "console: " + where + ": write \"ROLE NAME TOKEN\", where ROLE is operator, reader or worker");
     }
     if (words[2].length() < MIN_CHARACTERS) {
       throw new ConfigurationException(
           "console: " + where + ": a token needs at least " + MIN_CHARACTERS + " characters, such as openssl rand -hex 24 prints");
     }
-    return new Known(digest(words[2]), new Caller(words[1], reader ? Role.READER : Role.OPERATOR));
+    return new Known(digest(words[2]), new Caller(words[1], role));
   }
 
   /** The name that a token was given, null if there is no such token. */

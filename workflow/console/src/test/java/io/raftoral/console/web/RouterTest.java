@@ -145,7 +145,8 @@ class RouterTest {
   @Test
   void aFileOfTokensThatCannotBeMeantIsRefusedWithItsLine(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
-    for (String text : List.of("", "mia " + OPERATOR, "admin mia " + OPERATOR, "operator mia short")) {
+    for (String text : List.of("", "mia " + OPERATOR, "admin mia " + OPERATOR, "operator mia short",
+        "worker py " + OPERATOR + "\noperator mia " + OPERATOR)) {
       Files.writeString(file, text);
       assertThatThrownBy(() -> Tokens.read(file)).isInstanceOf(ConfigurationException.class).hasMessageContaining("tokens");
     }

@@ -1,0 +1,337 @@
+package io.raftoral.console;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.raftoral.console.web.Call;
+import io.raftoral.console.web.Caller.Role;
+import io.raftoral.console.web.Json;
+import io.raftoral.console.web.Problem.ProblemException;
+import io.raftoral.console.web.Route;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.Tasks;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.payload.Envelopes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.util.RawValue;
+
+/**
+ * The worker protocol over HTTP, and the list of open tasks. The console keeps no state about executions: an execution
+ * ID names its node, so a worker may send each request to a different console.
+ */
+final class TaskRoutes {
+  /** Half of the server's connections, so that idle workers cannot lock out heartbeats, results and operators. */
+  static final int MAX_POLLS = 128;
+
+  private static final long DEFAULT_WAIT_MS = 20_000;
+  private static final long MAX_WAIT_MS = 30_000;
+  private static final long MAX_RETRY_AFTER_MS = Duration.ofDays(365).toMillis();
+  private static final int MAX_EXECUTIONS = 1_000;
+  private static final Logger LOG = QueuedLog.of(TaskRoutes.class);
+
+  private final RaftoralClient client;
+  private final boolean hidesValues;
+  private final Semaphore polls = new Semaphore(MAX_POLLS);
+
+  /**
+   * Creates the routes.
+   *
+   * @param hidesValues whether the cluster encrypts values and this console may not decrypt them
+   */
+  TaskRoutes(RaftoralClient client, boolean hidesValues) {
+    this.client = client;
+    this.hidesValues = hidesValues;
+  }
+
+  List<Route> routes() {
+    return List.of(
+        Route.get("/tasks", this::list, "task").alsoFor(Role.WORKER),
+        workerRoute("/tasks/take", this::take).asLongPoll(),
+        workerRoute("/tasks/{execution}/heartbeat", this::heartbeat),
+        workerRoute("/tasks/{execution}/result", this::result),
+        workerRoute("/tasks/{execution}/release", call -> answer(tasks().release(call.path("execution")))),
+        new Route("POST", "/completions/{token}", Role.OPERATOR, this::complete, Set.of()).alsoFor(Role.WORKER));
+  }
+
+  /** Reports an outage of the value codec as retryable, so that the worker neither exits nor drops a result. */
+  private static Route workerRoute(String template, Route.Action action) {
+    return Route.worker(
+        template,
+        call -> {
+          try {
+            return action.answer(call);
+          } catch (PayloadException failed) {
+            throw Envelopes.isCodecOutage(failed)
+                ? new ProblemException(503, "UNAVAILABLE", String.valueOf(failed.getMessage()))
+                : failed;
+          }
+        });
+  }
+
+  private Tasks tasks() {
+    if (hidesValues) {
+      throw new ProblemException(
+          403,
+          "FORBIDDEN",
+          "the cluster encrypts values, and this console may not decrypt them: HTTP workers need a console that was"
+              + " started with --console-values or ConsoleOptions.withValues()");
+    }
+    return client.tasks();
+  }
+
+  private HttpAnswer list(Call call) {
+    String only = call.text("task");
+    TaskStatus status = client.tasks().status();
+    List<TaskView> tasks =
+        status.tasks().stream().filter(task -> only == null || task.name().equals(only)).map(TaskView::of).toList();
+    List<WorkerView> workers =
+        status.workers().stream()
+            .filter(worker -> only == null || worker.tasks().contains(only))
+            .map(worker -> new WorkerView(worker.name(), worker.tasks(), worker.running(), worker.lastSeen().toMillis()))
+            .toList();
+    long demand = tasks.stream().mapToLong(TaskView::demand).sum();
+    return Json.ok(new TaskListView(demand, tasks, workers, status.unresponsiveNodes()));
+  }
+
+  // ----------------------------------------------------------------------------------------------- taking
+
+  private record TakeBody(
+      @Nullable String worker,
+      @Nullable List<@Nullable String> tasks,
+      @Nullable Long max,
+      @Nullable Long leaseMs,
+      @Nullable Long waitMs) {}
+
+  private HttpAnswer take(Call call) {
+    Tasks tasks = tasks();
+    TakeBody body = call.body(TakeBody.class);
+    if (body.worker() == null) {
+      throw ProblemException.badRequest("the body needs \"worker\": a name for this process, which operators see");
+    }
+    if (body.tasks() == null || body.tasks().contains(null)) {
+      throw ProblemException.badRequest("the body needs \"tasks\": a list of task names, such as [\"render\"]");
+    }
+    String worker = body.worker();
+    List<String> names = body.tasks().stream().map(Objects::requireNonNull).toList();
+    int max = (int) inRange("max", body.max(), 1, MAX_EXECUTIONS, 1);
+    Duration wait = Duration.ofMillis(inRange("waitMs", body.waitMs(), 0, MAX_WAIT_MS, DEFAULT_WAIT_MS));
+    Duration lease = body.leaseMs() == null ? Worker.DEFAULT_LEASE : Duration.ofMillis(body.leaseMs());
+    List<Tasks.Execution> taken = whileConnected(connected -> tasks.take(worker, names, max, lease, wait, connected));
+    return Json.ok(new TakenView(taken.stream().map(ExecutionView::of).toList()));
+  }
+
+  /**
+   * Runs a take on its own thread. The server interrupts the request's thread when the worker disconnects. If that
+   * aborted a take in flight, its executions would stay leased to nobody and cost their tasks an attempt.
+   */
+  private List<Tasks.Execution> whileConnected(Function<BooleanSupplier, List<Tasks.Execution>> take) {
+    if (!polls.tryAcquire()) {
+      throw new ProblemException(
+          429,
+          "OVERLOADED",
+          "this console already serves " + MAX_POLLS + " take requests: retry, or spread the workers over more consoles");
+    }
+    AtomicBoolean connected = new AtomicBoolean(true);
+    CompletableFuture<List<Tasks.Execution>> taken =
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                return take.apply(connected::get);
+              } finally {
+                polls.release();
+              }
+            },
+            Thread.ofVirtual().name("raftoral-http-take")::start);
+    try {
+      return taken.get();
+    } catch (InterruptedException disconnected) {
+      connected.set(false);
+      var _ = taken.thenAcceptAsync(executions -> executions.forEach(this::release), Thread::startVirtualThread);
+      Thread.currentThread().interrupt();
+      return List.of();
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(failed.getCause());
+    }
+  }
+
+  private void release(Tasks.Execution execution) {
+    try {
+      var _ = client.tasks().release(execution.id());
+    } catch (RaftoralException failed) {
+      LOG.warn("Execution {} of a disconnected worker was not released, and will time out: {}", execution.id(), failed.getMessage());
+    }
+  }
+
+  // -------------------------------------------------------------------------------------------- reporting
+
+  private record HeartbeatBody(@Nullable JsonNode progress) {}
+
+  private HttpAnswer heartbeat(Call call) {
+    JsonNode progress = call.body(HeartbeatBody.class).progress();
+    String json = progress == null || progress.isNull() ? null : progress.toString();
+    return answer(tasks().heartbeat(call.path("execution"), json));
+  }
+
+  private record FailureBody(
+      @Nullable String type,
+      @Nullable String message,
+      @Nullable Boolean retryable,
+      @Nullable Long retryAfterMs,
+      @Nullable Boolean timedOut,
+      @Nullable Map<String, JsonNode> fields) {
+
+    Tasks.TaskFailure toFailure() {
+      if (type == null || type.isBlank()) {
+        throw ProblemException.badRequest("the body needs \"failure.type\", such as the name of the exception class");
+      }
+      Map<String, String> json = new TreeMap<>();
+      if (fields != null) {
+        fields.forEach((name, value) -> json.put(name, String.valueOf(value)));
+      }
+      String text = Objects.requireNonNullElse(message, "");
+      // The engine recognizes by the Java type that the called service may still be processing the call.
+      boolean isTimeout = Objects.requireNonNullElse(timedOut, false);
+      if (isTimeout && retryAfterMs != null) {
+        throw ProblemException.badRequest("a failure cannot have both \"timedOut\" and \"retryAfterMs\"");
+      }
+      return new Tasks.TaskFailure(
+          isTimeout ? TimeoutException.class.getName() : type,
+          isTimeout ? type + ": " + text : text,
+          Objects.requireNonNullElse(retryable, true),
+          Duration.ofMillis(inRange("failure.retryAfterMs", retryAfterMs, 0, MAX_RETRY_AFTER_MS, 0)),
+          json);
+    }
+  }
+
+  /** {@code value} is a null node if the body says {@code "value": null}, and null if it has no such field. */
+  private record ResultBody(@Nullable JsonNode value, @Nullable FailureBody failure) {}
+
+  private HttpAnswer result(Call call) {
+    ResultBody body = call.body(ResultBody.class);
+    requireValueOrFailure(body.value(), body.failure());
+    String execution = call.path("execution");
+    return answer(
+        body.failure() == null
+            ? tasks().complete(execution, String.valueOf(body.value()))
+            : tasks().fail(execution, body.failure().toFailure()));
+  }
+
+  private record CompletionBody(@Nullable JsonNode value, @Nullable Reason failure) {
+    record Reason(@Nullable String message) {}
+  }
+
+  private HttpAnswer complete(Call call) {
+    CompletionBody body = call.body(CompletionBody.class);
+    requireValueOrFailure(body.value(), body.failure());
+    RaftoralClient acting = client.strict().actingFor(call.caller().user());
+    if (body.failure() == null) {
+      acting.completeJson(call.path("token"), String.valueOf(body.value()));
+    } else if (body.failure().message() == null) {
+      throw ProblemException.badRequest("the body needs \"failure.message\"");
+    } else {
+      acting.fail(call.path("token"), body.failure().message());
+    }
+    return Json.ok(AcceptedView.ACCEPTED);
+  }
+
+  /** An empty body, for example from a worker that forgot to send one, must not complete a task with null. */
+  private static void requireValueOrFailure(@Nullable JsonNode value, @Nullable Object failure) {
+    if ((value == null) == (failure == null)) {
+      throw ProblemException.badRequest(
+          "the body needs exactly one of \"value\" and \"failure\"; nothing was recorded, so send it again");
+    }
+  }
+
+  private static long inRange(String field, @Nullable Long value, long min, long max, long otherwise) {
+    if (value != null && (value < min || value > max)) {
+      throw ProblemException.badRequest("\"" + field + "\" must be from " + min + " to " + max + ", but is " + value);
+    }
+    return value == null ? otherwise : value;
+  }
+
+  private static HttpAnswer answer(Tasks.Receipt receipt) {
+    return switch (receipt.verdict()) {
+      case ACCEPTED -> Json.ok(AcceptedView.ACCEPTED);
+      case GONE -> throw new ProblemException(410, "EXECUTION_GONE", receipt.message());
+      case DUPLICATE -> throw new ProblemException(409, "DUPLICATE_RESULT", receipt.message());
+      case TOO_LARGE -> throw new ProblemException(413, "RESULT_TOO_LARGE", receipt.message());
+      case MALFORMED -> throw new ProblemException(422, "RESULT_MALFORMED", receipt.message());
+    };
+  }
+
+  // -------------------------------------------------------------------------------------------- responses
+
+  record AcceptedView(boolean accepted) {
+    static final AcceptedView ACCEPTED = new AcceptedView(true);
+  }
+
+  record TaskListView(long demand, List<TaskView> tasks, List<WorkerView> workers, List<String> unresponsiveNodes) {}
+
+  record TaskView(
+      String task, int waiting, int running, long demand, int workers, long oldestAgeMs, @Nullable String oldestWorkflow) {
+    static TaskView of(TaskStatus.Demand task) {
+      return new TaskView(
+          task.name(),
+          task.waiting(),
+          task.running(),
+          (long) task.waiting() + task.running(),
+          task.workers(),
+          task.oldestAge().toMillis(),
+          task.waiting() == 0 ? null : task.oldestWorkflowId());
+    }
+  }
+
+  record WorkerView(String worker, List<String> tasks, int running, long lastSeenMs) {}
+
+  record TakenView(List<ExecutionView> executions) {}
+
+  record ExecutionView(
+      String id,
+      String task,
+      RawValue input,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RawValue progress,
+      String workflow,
+      String workflowType,
+      int attempt,
+      String idempotencyKey,
+      String operationKey,
+      long fencingToken,
+      Map<String, String> headers,
+      long leaseMs) {
+    static ExecutionView of(Tasks.Execution execution) {
+      EffectContext effect = execution.effect();
+      return new ExecutionView(
+          execution.id(),
+          effect.effect(),
+          new RawValue(execution.inputJson()),
+          execution.progressJson() == null ? null : new RawValue(execution.progressJson()),
+          effect.workflowId(),
+          effect.workflowType(),
+          effect.attempt(),
+          effect.idempotencyKey(),
+          effect.operationKey(),
+          effect.fencingToken(),
+          effect.headers(),
+          execution.lease().toMillis());
+    }
+  }
+}
