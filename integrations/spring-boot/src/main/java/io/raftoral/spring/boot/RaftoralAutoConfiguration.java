@@ -31,7 +31,7 @@ import org.springframework.core.env.Environment;
 /** A node or a client, as {@link RaftoralProperties} say. Each bean steps back for one of the application's own. */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
-@EnableConfigurationProperties(RaftoralProperties.class)
+@EnableConfigurationProperties({RaftoralProperties.class, WorkerProperties.class})
 public final class RaftoralAutoConfiguration {
 
   @Bean
@@ -86,6 +86,16 @@ public final class RaftoralAutoConfiguration {
     String lint = properties.workflows().lint();
     return new Workflows(
         beans, environment, properties.workflows().packages(), lint == null ? LintPolicy.DEFAULT : LintPolicy.parse(lint));
+  }
+
+  @Bean
+  TaskHandlers raftoralTaskHandlers(ConfigurableListableBeanFactory beans) {
+    return new TaskHandlers(beans);
+  }
+
+  @Bean
+  WorkerLifecycle raftoralWorkerLifecycle(RaftoralClient client, TaskHandlers handlers, WorkerProperties properties) {
+    return new WorkerLifecycle(client, handlers, properties);
   }
 
   /** A node of the cluster in this process. */

@@ -40,6 +40,7 @@ final class SettingChecks {
   private SettingChecks() {
     add(ALL, RaftoralProperties.class);
     add(ALL.append("transactions"), TransactionsProperties.class);
+    add(ALL.append("worker"), WorkerProperties.class);
     if (ClassUtils.isPresent(OF_AGENTS, SettingChecks.class.getClassLoader())) {
       add(ALL.append("ai"), ClassUtils.resolveClassName(OF_AGENTS, SettingChecks.class.getClassLoader()));
     }
