@@ -19,6 +19,7 @@ import { Queues, QueueView } from './views/queues';
 import { Runs } from './views/runs';
 import { RunView } from './views/run';
 import { ScheduleView, Schedules } from './views/schedules';
+import { Tasks } from './views/tasks';
 
 export function App(): JSX.Element {
   const session = useLoad('session', signal => get<Session>(['session'], {}, signal));
@@ -81,11 +82,12 @@ const VIEWS: Record<string, (props: { route: Route }) => JSX.Element> = {
   batches: Batches,
   queues: Queues,
   queue: QueueView,
+  tasks: Tasks,
   schedules: Schedules,
   schedule: ScheduleView,
 };
 
-const TITLES: Record<string, string> = { '': 'Overview', runs: 'Runs', queues: 'Queues', schedules: 'Schedules', batch: 'Batch', batches: 'Batches' };
+const TITLES: Record<string, string> = { '': 'Overview', runs: 'Runs', queues: 'Queues', tasks: 'Tasks', schedules: 'Schedules', batch: 'Batch', batches: 'Batches' };
 
 function Shell({ session }: { session: Session }): JSX.Element {
   const route = useRoute();
@@ -115,6 +117,7 @@ function Shell({ session }: { session: Session }): JSX.Element {
           {link('', [''], 'Overview')}
           {link('runs', ['runs', 'run', 'batch', 'batches'], 'Runs')}
           {link('queues', ['queues', 'queue'], 'Queues')}
+          {link('tasks', ['tasks'], 'Tasks')}
           {link('schedules', ['schedules', 'schedule'], 'Schedules')}
         </nav>
         <FindRun input={find} />

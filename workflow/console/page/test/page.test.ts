@@ -510,6 +510,18 @@ task(
   '#/queues',
 );
 
+task('A task without a worker leads from the overview to the tasks, the workers and the oldest run', async page => {
+  const health = page.getByRole('region', { name: 'Health' });
+  await health.getByText('has no worker: 1,240 waiting').waitFor();
+  await health.getByRole('link', { name: 'render' }).click();
+  await page.getByRole('row', { name: /^render 1,240 0 No worker 3 min/ }).waitFor();
+  await page.getByRole('row', { name: /^label 0 6 1/ }).waitFor();
+  await page.getByRole('row', { name: 'shop-7d9f 6 2 s ago label' }).waitFor();
+  await sees(page, /The counts omit nodes .*: n3/);
+  await page.getByRole('link', { name: 'order-42' }).click();
+  await page.getByRole('heading', { name: 'order-42' }).waitFor();
+});
+
 task(
   'A schedule says that its queue does not exist',
   async page => {
@@ -627,6 +639,7 @@ task('Everybody can read and use the views, by the rules of WCAG 2.2', async pag
     ['light', '#/run/order-42', 'text=Signal…'],
     ['light', '#/queue/payments', 'text=Edit limits…'],
     ['dark', '#/runs', ''],
+    ['dark', '#/tasks', ''],
     ['dark', '#/run/order-42?tab=replicas', ''],
   ];
   for (const [colorScheme, hash, click] of views) {
@@ -658,6 +671,7 @@ for (const [device, size] of Object.entries({ phone: { width: 360, height: 740 }
         '#/run/order-42?tab=replicas',
         '#/run/refund-agent-7?tab=conversation',
         '#/queues',
+        '#/tasks',
         '#/queue/payments',
         '#/schedules',
         '#/schedule/poll',

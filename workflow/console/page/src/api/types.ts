@@ -33,6 +33,7 @@ export type ScheduleList = Schemas['ScheduleList'];
 export type Session = Schemas['Session'];
 export type Statistics = Schemas['Statistics'];
 export type Status = Schemas['Status'];
+export type TaskList = Schemas['TaskList'];
 export type Timeline = Schemas['Timeline'];
 export type TypeList = Schemas['TypeList'];
 export type ValueText = Schemas['ValueText'];

@@ -1,10 +1,24 @@
-import type { Cluster, Statistics } from '../api/types';
+import type { Cluster, Statistics, TaskList } from '../api/types';
+
+type Task = TaskList['tasks'][number];
+
+/** Gives an autoscaler time to start the first worker. */
+const STARTUP_MS = 60_000;
+
+export function lacksWorker(task: Task): boolean {
+  return task.waiting > 0 && task.workers === 0;
+}
+
+/** The tasks that have waited for a minute and still have no worker. */
+export function unservedTasks(list: TaskList | null): Task[] {
+  return (list?.tasks ?? []).filter(task => lacksWorker(task) && task.oldestAgeMs >= STARTUP_MS);
+}
 
 /** Whether somebody has to do something. Nobody may read that all is well before the runs were looked at. */
-export function healthOf(cluster: Cluster, statistics: Statistics | null): 'fine' | 'looking' | 'bad' {
+export function healthOf(cluster: Cluster, statistics: Statistics | null, tasks: TaskList | null = null): 'fine' | 'looking' | 'bad' {
   const nodes = cluster.nodes.some(node => !node.reachable || node.warnings.length > 0 || node.blockedRuns > 0);
   const runs = (statistics?.failedLately ?? 0) > 0 || (statistics?.oldestStuck ?? null) !== null;
-  if (cluster.leader === null || nodes || runs) {
+  if (cluster.leader === null || nodes || runs || unservedTasks(tasks).length > 0) {
     return 'bad';
   }
   return statistics?.index.ready === true ? 'fine' : 'looking';

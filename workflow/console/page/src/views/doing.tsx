@@ -16,6 +16,7 @@ const WORDS: Record<string, string> = {
   child: 'waiting for child workflow',
   branches: 'waiting for branches',
   queue: 'waiting in queue',
+  worker: 'waiting for a worker for task',
   compute: 'computing',
   code: 'executing workflow code',
   wait: 'waiting',
@@ -88,12 +89,14 @@ export function DoingList({ doing, children }: { doing: Doing[]; children?: Comp
 
 function Item({ doing }: { doing: Doing }): JSX.Element {
   const until = doing.nextAttemptAt ?? doing.until ?? null;
+  const links: Record<string, string[]> = { child: ['run', doing.name], queue: ['queue', doing.name], worker: ['tasks'] };
+  const link = links[doing.kind];
   const error = doing.lastError ?? '';
   return (
     <li>
       <span class="muted">{doing.branch === '' ? 'Currently ' : 'Branch ' + doing.branch.replace(/\.$/, '') + ' '}</span>
-      {doing.kind === 'child' || doing.kind === 'queue' ? (
-        <a href={address([doing.kind === 'child' ? 'run' : 'queue', doing.name])}>
+      {link !== undefined ? (
+        <a href={address(link)}>
           <DoingText doing={doing} />
         </a>
       ) : (

@@ -3,10 +3,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useEvent, useTopic } from '../api/live';
 import { useLoad } from '../api/load';
-import type { Activity, Cluster, Node, QueueList, Statistics, Status } from '../api/types';
+import type { Activity, Cluster, Node, QueueList, Statistics, Status, TaskList } from '../api/types';
 import { withSecond } from '../model/activity';
 import { TROUBLE_SECONDS } from '../model/filter';
-import { healthOf } from '../model/health';
+import { healthOf, unservedTasks } from '../model/health';
 import { briefError, bytes, count, counted } from '../model/text';
 import { duration } from '../model/time';
 import { address } from '../router';
@@ -20,9 +20,11 @@ import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { DoingBrief } from './doing';
 import { failedSince, Needed } from './needed';
+import { useFollowed } from './queues';
 
 /** Clocks that differ by more make timers late; the nodes warn of much larger differences themselves. */
 const CLOCK_MS = 500;
+const TASKS_INTERVAL_MS = 10_000;
 const LITTLE_DISK = 2 * 1024 ** 3;
 
 export function Overview(): JSX.Element {
@@ -66,7 +68,8 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
   const blocked = cluster.nodes.filter(node => node.blockedRuns > 0);
   const stuck = statistics?.oldestStuck ?? null;
   const failed = statistics?.failedLately ?? 0;
-  const health = healthOf(cluster, statistics);
+  const tasks = useFollowed('tasks', signal => get<TaskList>(['tasks'], {}, signal), TASKS_INTERVAL_MS).data;
+  const health = healthOf(cluster, statistics, tasks);
   return (
     <section class={'health ' + health} aria-label="Health">
       <p class="verdict">
@@ -110,6 +113,15 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
                 <Text value={node.node} />
               </strong>{' '}
               is blocked on <a href={address(['runs'], { status: 'RUNNING', diverged: 'true' })}>{counted(node.blockedRuns, 'run')}</a>
+            </li>
+          ))}
+          {unservedTasks(tasks).map(task => (
+            <li key={'task ' + task.task}>
+              Task{' '}
+              <a href={address(['tasks'])}>
+                <Text value={task.task} max={80} />
+              </a>{' '}
+              has no worker: {count(task.waiting)} waiting, the oldest for {duration(task.oldestAgeMs)}
             </li>
           ))}
           {failed > 0 && (

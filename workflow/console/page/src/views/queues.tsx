@@ -17,9 +17,9 @@ import { type QueueChange, QueueDialog, LimitsDialog } from './queue-actions';
 const FOLLOW_MS = 2_000;
 
 /** Queues change all the time, so they are asked for again as long as somebody looks. */
-function useFollowed<T>(key: string, load: (signal: AbortSignal) => Promise<T>): Loaded<T> {
+export function useFollowed<T>(key: string, load: (signal: AbortSignal) => Promise<T>, intervalMs = FOLLOW_MS): Loaded<T> {
   const now = useNow(useConnection() !== 'live');
-  return useLoad(key, load, now, FOLLOW_MS);
+  return useLoad(key, load, now, intervalMs);
 }
 
 /** What the page has seen of a queue. */

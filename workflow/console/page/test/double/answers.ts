@@ -228,6 +228,8 @@ export function answer(cluster: Cluster, call: Call): unknown {
       return { types: data.types() };
     case 'batches':
       return batches(cluster, call, id, what);
+    case 'tasks':
+      return data.tasks();
     case 'queues':
       return queues(cluster, call, id, what);
     case 'schedules':

@@ -1,4 +1,4 @@
-import type { Bar, Cluster, Conversation, Doing, Handler, Queue, Run, Schedule, Status, WorkflowType } from '../../src/api/types';
+import type { Bar, Cluster, Conversation, Doing, Handler, Queue, Run, Schedule, Status, WorkflowType, TaskList } from '../../src/api/types';
 import { HOSTILE } from './hostile';
 
 /** What the double's cluster has: enough of everything to fill each view, the same each time. */
@@ -350,5 +350,17 @@ export function entries({ running, waiting, queue }: Queue): Pick<Queue, 'places
   return {
     places: Array.from({ length: running }, (_, i) => entry(i + 100)),
     waits: Array.from({ length: Math.min(100, waiting) }, (_, i) => ({ ...entry(i), priority: i % 7 === 3 ? 1 : 5 })),
+  };
+}
+
+export function tasks(): TaskList {
+  return {
+    demand: 1_246,
+    tasks: [
+      { task: 'label', waiting: 0, running: 6, demand: 6, workers: 1, oldestAgeMs: 0, oldestWorkflow: null },
+      { task: 'render', waiting: 1_240, running: 0, demand: 1_240, workers: 0, oldestAgeMs: 180_000, oldestWorkflow: 'order-42' },
+    ],
+    workers: [{ worker: 'shop-7d9f', tasks: ['label'], running: 6, lastSeenMs: 2_100 }],
+    unresponsiveNodes: ['n3'],
   };
 }

@@ -60,6 +60,7 @@ public final class RaftoralCli {
         .addSubcommand(ClientCommands.workflow(screen, environment))
         .addSubcommand(ClientCommands.schedule(screen, environment))
         .addSubcommand(ClientCommands.queue(screen, environment))
+        .addSubcommand(ClientCommands.task(screen, environment))
         .addSubcommand(ClientCommands.cluster(screen, environment))
         .addSubcommand(new ConsoleCommand(screen, environment))
         .addSubcommand(new CertsCommand(screen))

@@ -60,6 +60,11 @@ public final class ClientCommands {
         .addSubcommand(new ChangeQueueCommand.Delete(screen, new ConnectionOptions(environment)));
   }
 
+  /** {@code task} and its subcommands. */
+  public static CommandLine task(Screen screen, Map<String, String> environment) {
+    return new CommandLine(new TaskGroup()).addSubcommand(new ListTasksCommand(screen, new ConnectionOptions(environment)));
+  }
+
   /** {@code cluster} and its subcommands. */
   public static CommandLine cluster(Screen screen, Map<String, String> environment) {
     return new CommandLine(new ClusterGroup())
@@ -102,6 +107,13 @@ public final class ClientCommands {
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class QueueGroup extends Group {}
+
+  @Command(
+      name = "task",
+      description = "Show open tasks and connected workers.",
+      synopsisSubcommandLabel = "COMMAND",
+      mixinStandardHelpOptions = true)
+  private static final class TaskGroup extends Group {}
 
   @Command(
       name = "cluster",
