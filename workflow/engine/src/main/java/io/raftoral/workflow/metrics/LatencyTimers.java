@@ -52,6 +52,8 @@ final class LatencyTimers implements LatencyRecorder {
 
   private final Set<String> queues = ConcurrentHashMap.newKeySet();
   private final Consumer<String> onNewQueue;
+  private final Set<String> tasks = ConcurrentHashMap.newKeySet();
+  private final Consumer<String> onNewTask;
   private final Timer commands;
   private final Timer syncs;
   private final Timer pauses;
@@ -64,8 +66,9 @@ final class LatencyTimers implements LatencyRecorder {
    *
    * @param onNewQueue called once for each queue name
    */
-  LatencyTimers(MeterRegistry registry, Tags common, Consumer<String> onNewQueue) {
+  LatencyTimers(MeterRegistry registry, Tags common, Consumer<String> onNewQueue, Consumer<String> onNewTask) {
     this.onNewQueue = onNewQueue;
+    this.onNewTask = onNewTask;
     this.registry = registry;
     this.common = common;
     commands =
@@ -160,6 +163,13 @@ final class LatencyTimers implements LatencyRecorder {
   public void queueSeen(String name) {
     if (!queues.contains(name) && queues.add(name)) {
       onNewQueue.accept(name);
+    }
+  }
+
+  @Override
+  public void taskSeen(String name) {
+    if (tasks.add(name)) {
+      onNewTask.accept(name);
     }
   }
 

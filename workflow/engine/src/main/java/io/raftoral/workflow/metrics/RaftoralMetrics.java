@@ -12,6 +12,7 @@ import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.HealthChecks;
 import io.raftoral.workflow.node.MetricsSource;
 import io.raftoral.workflow.node.Measurements;
@@ -128,9 +129,11 @@ public final class RaftoralMetrics implements MeterBinder {
     bindEngine(binding);
     bindMemory(binding);
     last.healthChecks().forEach(check -> bindHealthCheck(binding, check));
-    LatencyTimers timers = new LatencyTimers(registry, binding.common, queue -> bindQueue(binding, queue));
+    LatencyTimers timers =
+        new LatencyTimers(registry, binding.common, queue -> bindQueue(binding, queue), task -> bindTask(binding, task));
     node.latencies().register(registry, timers);
     last.queues().keySet().forEach(timers::queueSeen);
+    node.measurements().expiredLeases().keySet().forEach(timers::taskSeen);
   }
 
   /** Registers meters with the common tags. */
@@ -430,6 +433,29 @@ public final class RaftoralMetrics implements MeterBinder {
     to.gauge(
         "raftoral.queue.oldest", "seconds", "Age of the oldest waiting entry", tags,
         now -> queueValue(now, name, RaftoralMetrics::oldestSeconds));
+  }
+
+  private static void bindTask(Binding to, String name) {
+    Tags tags = Tags.of("task", name);
+    to.liveGauge(
+        "raftoral.tasks.demand", "", "Tasks of this node that are waiting for a worker or running on one", tags,
+        now -> taskValue(now, name, task -> task.waiting() + task.running()));
+    to.liveGauge(
+        "raftoral.tasks.waiting", "", "Tasks of this node that are waiting for a worker", tags,
+        now -> taskValue(now, name, TaskStatus.Demand::waiting));
+    to.liveGauge(
+        "raftoral.tasks.workers", "", "Workers for the task that are connected to this node", tags,
+        now -> taskValue(now, name, TaskStatus.Demand::workers));
+    to.liveGauge(
+        "raftoral.tasks.oldest.age", "seconds", "Age of the oldest task that is waiting for a worker", tags,
+        now -> taskValue(now, name, task -> task.oldestAge().toMillis() / MS_PER_SECOND));
+    to.counter(
+        "raftoral.tasks.leases.expired", "", "Attempts that timed out because their worker sent no heartbeat", tags,
+        now -> now.expiredLeases().getOrDefault(name, 0L));
+  }
+
+  private static double taskValue(Measurements now, String name, ToDoubleFunction<TaskStatus.Demand> value) {
+    return now.tasks().tasks().stream().filter(task -> task.name().equals(name)).mapToDouble(value).sum();
   }
 
   /** Reads a value of a queue; returns 0 if the queue was deleted. */

@@ -6,6 +6,7 @@ import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.QueueDescription;
+import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.HealthChecks;
 import io.raftoral.workflow.wire.Answer.Refusal;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
  * @param timeAheadSeconds how far workflow time is ahead of real time
  * @param certificateRemainingSeconds the remaining validity of this node's certificate; NaN if it has none
  * @param queues the queues by name
+ * @param tasks the open tasks of this node
+ * @param expiredLeases how many leases of workers have expired, by task name
  * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
  */
@@ -52,6 +55,8 @@ public record Measurements(
     double timeAheadSeconds,
     double certificateRemainingSeconds,
     Map<String, QueueDescription> queues,
+    TaskStatus tasks,
+    Map<String, Long> expiredLeases,
     int warnings,
     List<HealthChecks.CheckResult> healthChecks) {
   /** Returns the tag values of all rejection causes. */

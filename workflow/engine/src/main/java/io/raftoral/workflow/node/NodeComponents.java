@@ -219,6 +219,8 @@ final class NodeComponents {
         clock.workflowTimeAheadSeconds(),
         certificates.remainingSeconds(),
         engine.views().queues().stream().collect(Collectors.toMap(QueueDescription::name, queue -> queue)),
+        engine.requests().tasks().status(),
+        engine.requests().tasks().expiredLeases(),
         replica.warnings().size(),
         engine.healthChecks().results());
   }
