@@ -294,12 +294,14 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
       switch (disaster) {
         case LEADER_CRASH -> {
+          session.workers().killAll();
           session.control().kill(leader);
           session.control().mend();
           session.runFor(DOWN, () -> session.control().actsFor(id) != 0 && session.control().actsFor(id) != leader);
           session.control().restart(leader);
         }
         case COLD_RESTART -> {
+          session.workers().killAll();
           for (int node = 1; node <= session.size(); node++) {
             session.control().kill(node);
           }

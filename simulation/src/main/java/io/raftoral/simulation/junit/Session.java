@@ -96,6 +96,7 @@ final class Session {
 
   private final Setup setup;
   private final Mistakes mistakes;
+  private final SimulatedWorkers workers;
 
   /** For each deployment, newest first, the types that its nodes had before. */
   private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
@@ -127,6 +128,7 @@ final class Session {
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup, threads);
     control = new ClusterControl(cluster);
     mistakes = new Mistakes(control, types);
+    workers = new SimulatedWorkers(this, world, threads, envelopes);
     cluster.start();
     await("a leader", () -> control.active() != 0);
     IntStream.rangeClosed(1, size).forEach(this::announce);
@@ -202,6 +204,10 @@ final class Session {
 
   int size() {
     return size;
+  }
+
+  SimulatedWorkers workers() {
+    return workers;
   }
 
   ClusterControl control() {
@@ -311,7 +317,7 @@ final class Session {
       long alarm = control.nextAlarmNanos();
       long most = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
       long leap = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
-      if (leap >= MIN_LEAP_NANOS && leap < Long.MAX_VALUE && !rests()) {
+      if (leap >= MIN_LEAP_NANOS && leap < Long.MAX_VALUE && !workers.isBusy() && !rests()) {
         control.leap(leap);
         if (setup.everyNode) {
           restUntilNanos = Math.max(restUntilNanos, world.nowNanos() + OWNERS_NANOS);

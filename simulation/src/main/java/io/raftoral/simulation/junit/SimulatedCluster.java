@@ -6,11 +6,13 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.ValueCodec;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -68,6 +70,7 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
     Owners owners = Owners.LEADER;
     final List<WorkflowInterceptor> interceptors = new ArrayList<>();
     final List<ClientInterceptor> clientInterceptors = new ArrayList<>();
+    final List<Consumer<Worker.Builder>> workers = new ArrayList<>();
     @Nullable ValueCodec valueCodec;
     Runnable reset = () -> {};
 
@@ -95,6 +98,17 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
      */
     public Builder register(Class<?> workflow, Object... dependencies) {
       add(WorkflowType.of(workflow, dependencies));
+      return this;
+    }
+
+    /**
+     * Adds a worker process that starts with the cluster, and is replaced whenever it is killed. To start and close a
+     * worker during a test, use {@code cluster.client().worker()} instead.
+     *
+     * @param configuration registers the worker's tasks, as in {@code worker -> worker.handle(RENDER, body)}
+     */
+    public Builder worker(Consumer<Worker.Builder> configuration) {
+      workers.add(configuration);
       return this;
     }
 

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
@@ -7,6 +8,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
+import io.raftoral.workflow.worker.WorkerRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +37,7 @@ final class SimulatedRequester implements Requester {
         yield ask(strict.asked() instanceof Request.Command command ? command.strictly() : strict.asked(), deadline);
       }
       case Request.Command command -> execute(command);
+      case Request.AskMembers _ -> SimWorker.members(cluster.session().size());
       case Request.Wait wait -> await(wait, deadline);
       case Request.Query query -> answer(() -> actsFor(query.workflowId()), query);
       case Request.Describe describe -> actsFor(describe.workflowId()).views().answer(describe);
@@ -112,6 +115,26 @@ final class SimulatedRequester implements Requester {
     Session session = cluster.session();
     session.await("a leader", () -> session.control().active() != 0);
     return cluster.engine(session.control().active());
+  }
+
+  /** Lets time pass until the node has responded. A long poll waits only briefly. */
+  @Override
+  public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+    Session session = cluster.session();
+    WorkflowEngine engine = session.control().engine(cluster.nodes().indexOf(address) + 1);
+    if (engine == null || !(request instanceof Request.OfWorker ofWorker)) {
+      return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " is down"));
+    }
+    CompletableFuture<Answer> response = engine.requests().tasks().serve(ofWorker);
+    boolean poll = request instanceof Request.AwaitTasks;
+    session.runFor(poll ? RETRY : Duration.ofMillis(timeoutMs), response::isDone);
+    response.complete(poll ? new Answer.StillRunning() : new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " did not respond"));
+    return response;
+  }
+
+  @Override
+  public WorkerRuntime newWorkerRuntime() {
+    return cluster.session().workers().newProcess();
   }
 
   /** Does nothing: the cluster lives on without its clients. */

@@ -112,6 +112,7 @@ public class VirtualCluster implements AutoCloseable {
         new Session(
             settings.nodes, settings.seed, snapshotEntries, settings.types, settings.interceptors, settings.listener,
             settings.threads, settings.owners, envelopes());
+    settings.workers.forEach(open.workers()::supervise);
   }
 
   /**
@@ -500,6 +501,14 @@ public class VirtualCluster implements AutoCloseable {
   /** Kills a node; what it had not synced is lost. It stays down until it is restarted. */
   public void kill(String node) {
     session().control().kill(number(node));
+  }
+
+  /**
+   * Kills all workers, so that their running tasks time out when their leases expire. The workers of
+   * {@link SimulatedCluster.Builder#worker} are replaced immediately. Lets no time pass.
+   */
+  public void killWorkers() {
+    session().workers().killAll();
   }
 
   /** Starts a node that was killed; does nothing if it runs. */

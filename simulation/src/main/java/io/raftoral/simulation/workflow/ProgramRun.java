@@ -52,6 +52,9 @@ final class ProgramRun {
       throw new IllegalStateException("code of version " + version + " runs for " + context.workflowVersion());
     }
     outside.begins(context.workflowId(), context.headers());
+    if (program.startsWith(TaskProgram.PREFIX)) {
+      return TaskProgram.run(context, program);
+    }
     if (program.startsWith(CompletionWorkload.PROGRAM)) {
       return CompletionWorkload.run(context, program);
     }

@@ -91,6 +91,7 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable QueueWorkload queue;
   private @Nullable QueueWatch queueWatch;
   private @Nullable CompletionWorkload completions;
+  private @Nullable TaskWorkload tasks;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
   private final OwnerHistory owners = new OwnerHistory();
@@ -188,6 +189,9 @@ public final class RandomWorkflows implements EngineSetup {
     if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has completions").chance(0.2)) {
       completions = new CompletionWorkload(scene, upgrade::version);
     }
+    if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
+      tasks = new TaskWorkload(scene, threads, () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1, withinMs);
+    }
     for (int number = 1; number <= scheduleCount; number++) {
       ScheduleClient schedule = new ScheduleClient(scene, number, this::scheduled);
       schedules.add(schedule);
@@ -256,6 +260,9 @@ public final class RandomWorkflows implements EngineSetup {
     if (queue != null) {
       queue.heal();
     }
+    if (tasks != null) {
+      tasks.heal();
+    }
     clients.forEach(WorkflowClient::heal);
   }
 
@@ -274,6 +281,9 @@ public final class RandomWorkflows implements EngineSetup {
       }
     }
     String waiting = queue == null ? null : queue.waitsFor();
+    if (waiting == null && tasks != null) {
+      waiting = tasks.waitsFor();
+    }
     if (waiting == null && completions != null) {
       waiting = completions.waitsFor();
     }
@@ -337,6 +347,9 @@ public final class RandomWorkflows implements EngineSetup {
           engine -> {
             if (engine.status().appliedIndex() == newest[0]) {
               audit.look(node, engine);
+              if (tasks != null) {
+                tasks.audit(node, engine);
+              }
               List<StateKey> left = left(node, engine);
               if (!left.isEmpty()) {
                 cluster.violated(Invariant.I5_SAME_STATE, node,
@@ -419,6 +432,9 @@ public final class RandomWorkflows implements EngineSetup {
   @Override
   public void atEffect(int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {
     if (!returned) {
+      if (tasks != null) {
+        tasks.beforeEffect(effect);
+      }
       poison.beforeEffect(node, runtime, effect);
     }
   }

@@ -39,6 +39,10 @@ sealed interface Patch {
   /** Inside the method, calls of {@code callee} answer a constant instead: null where an object is due, nothing at all. */
   record CallAnswers(String className, String method, String callee, long value) implements Patch {}
 
+  /** Like {@link CallAnswers}, but only while a field of this object, of the named type, is not null. */
+  record CallAnswersIfSet(String className, String method, String callee, long value, String field, String type)
+      implements Patch {}
+
   /** Inside the method, the {@code ordinal}-th call of {@code callee}, from 0, answers a constant. */
   record OneCallAnswers(String className, String method, String callee, int ordinal, long value) implements Patch {}
 
@@ -125,6 +129,15 @@ sealed interface Patch {
               p.method(), ALL, changes, InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> answer(builder, call, p.value()));
+      case CallAnswersIfSet p ->
+          replacing(
+              p.method(), ALL, changes, InvokeInstruction.class,
+              call -> call.name().equalsString(p.callee()),
+              (builder, call) ->
+                  builder
+                      .aload(0)
+                      .getfield(ClassDesc.of(p.className()), p.field(), ClassDesc.of(p.type()))
+                      .ifThenElse(Opcode.IFNONNULL, set -> answer(set, call, p.value()), unset -> unset.with(call)));
       case OneCallAnswers p ->
           replacing(
               p.method(), p.ordinal(), changes, InvokeInstruction.class,

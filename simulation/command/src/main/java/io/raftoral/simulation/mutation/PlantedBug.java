@@ -2,6 +2,7 @@ package io.raftoral.simulation.mutation;
 
 import io.raftoral.simulation.mutation.Patch.BranchForced;
 import io.raftoral.simulation.mutation.Patch.CallAnswers;
+import io.raftoral.simulation.mutation.Patch.CallAnswersIfSet;
 import io.raftoral.simulation.mutation.Patch.CallGivesFirst;
 import io.raftoral.simulation.mutation.Patch.CallsOther;
 import io.raftoral.simulation.mutation.Patch.ComparesEqual;
@@ -35,6 +36,22 @@ public enum PlantedBug {
       "effects begin before what they rest on is committed", new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
   RIGHT_FOR_EVERYBODY(
       "whoever finds an intent runs its at-most-once effect", new Returns(Names.REPLICA + "BranchEffects", "acquireExecutionRight", 1)),
+  TASK_BEFORE_COMMIT(
+      "a worker gets a task as soon as it asks, before the output commit and the intent",
+      new CallAnswersIfSet(Names.ATTEMPT, "run", "awaitOutputCommit", 0, "remote", Names.REMOTE_BODY),
+      new CallAnswersIfSet(Names.ATTEMPT, "run", "acquireExecutionRight", 1, "remote", Names.REMOTE_BODY)),
+  TASK_WAITS_IN_ITS_BODY("a task commits its intent and starts before it has a worker", new Skips(Names.ATTEMPT, "awaitWorker")),
+  TASK_OFFERED_AGAIN(
+      "an execution goes to another worker when its lease expires", new CallsOther(Names.TASK_BOARD, "checkLease", "giveUp", "release")),
+  TASK_ID_REUSED("a restarted node issues the same execution IDs again", new Returns(Names.TASK_BOARD, "processNumber", 0)),
+  TASK_LEASE_FROM_RESPONSE(
+      "a worker counts its lease from the response instead of the request",
+      new VariableAsks(Names.WORKER + "WorkerLoop", "renew", 0, "runtime", Names.WORKER + "WorkerRuntime", "nowMs")),
+  LOST_WORKER_IS_NO_TIMEOUT("an expired lease fails the attempt with an ordinary exception", new Skips(Names.REMOTE_BODY, "timeOut")),
+  TASK_FAILURE_WRAPPED(
+      "a worker's exception is recorded inside another one", new BranchForced(Names.OPERATION + "RunContext", "logFailure", 0, true)),
+  TASK_NOT_WITHDRAWN(
+      "a waiting task stays on the board when its attempt is discarded", new CallAnswers(Names.REMOTE_BODY, "close", "withdraw", 0)),
   NO_REBUILD_BARRIER(
       "a thread is rebuilt while proposals of the old one are under way",
       new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
@@ -407,6 +424,10 @@ public enum PlantedBug {
     static final String LIMITER = ENGINE + "limiter.";
     static final String REPLICA = ENGINE + "replica.";
     static final String OPERATION = ENGINE + "operation.";
+    static final String ATTEMPT = OPERATION + "EffectCall$Attempt";
+    static final String REMOTE_BODY = OPERATION + "RemoteBody";
+    static final String TASK_BOARD = ENGINE + "task.TaskBoard";
+    static final String WORKER = "io.raftoral.workflow.worker.";
     static final String LIFECYCLE = ENGINE + "lifecycle.";
     static final String HOLDER = "io.raftoral.workflow.wire.Holder";
     static final String OWNERS = ENGINE + "owners.";

@@ -265,7 +265,7 @@ class WorkersTest {
         await().atMost(PATIENCE).until(() -> worker.running() == 1);
         RaftoralNode owner = rolling.node(String.valueOf(run.describe().owner()));
         double share = owner.status().share();
-        Thread closing = Thread.ofPlatform().start(() -> rolling.stop(owner));
+        Thread closing = Thread.ofPlatform().start(() -> owner.close(PATIENCE));
         await().atMost(PATIENCE).until(() -> owner.status().share() < share);
         proceed.countDown();
         closing.join();

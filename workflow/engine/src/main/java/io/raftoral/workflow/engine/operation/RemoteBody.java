@@ -123,7 +123,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** Rule <b>Sealed</b>: the input and the progress leave the node only through the value codec. */
   private TaskExecution prepare(EffectContext effect, ProgressReporter progress) {
-    byte[] sealedInput = seal(input);
+    byte[] sealedInput = sealInput();
     byte[] saved = effect.mayHaveBegun() ? progress.lastJson() : null;
     byte[] sealedProgress = saved == null ? new byte[0] : envelopes.seal(saved);
     // Both may be as large as a payload. Progress is allowed to be lost.
@@ -131,8 +131,8 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     return new TaskExecution("", sealedInput, fits ? sealedProgress : new byte[0], effect, effect.counts().sums(), maxPayloadBytes());
   }
 
-  private byte[] seal(byte[] json) {
-    return envelopes.seal(json);
+  private byte[] sealInput() {
+    return envelopes.areSecret() ? envelopes.seal(input) : input;
   }
 
   private int maxPayloadBytes() {
@@ -219,11 +219,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     } catch (RuntimeException | Error invalid) {
       throw malformed(invalid);
     }
-    throw failureOfWorker((Result.Failure) result);
-  }
-
-  private static WorkerFailure failureOfWorker(Result.Failure failure) {
-    return new WorkerFailure(failure);
+    throw new WorkerFailure((Result.Failure) result);
   }
 
   /** Rejects a failure that would not fit into the journal, or that every replica's retry loop would fail to read. */

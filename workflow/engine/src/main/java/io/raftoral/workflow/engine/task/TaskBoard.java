@@ -734,6 +734,12 @@ public final class TaskBoard {
     afterUnlock.add(offer.wake);
   }
 
+  /** Offers an execution that has never started to the next worker, under a new ID. */
+  private void release(Offer offer, String reason) {
+    endLease(offer, Tasks.Verdict.GONE, reason);
+    requeue(offer);
+  }
+
   /** Ends a running execution, and remembers what to tell later reports about it. */
   private void endLease(Offer offer, Tasks.Verdict verdict, String reason) {
     String id = offer.execution().id();
@@ -770,8 +776,7 @@ public final class TaskBoard {
       offer.progress = progress;
     }
     if (report.released()) {
-      endLease(offer, Tasks.Verdict.GONE, "its worker has released it");
-      requeue(offer);
+      release(offer, "its worker has released it");
     } else if (report.result() instanceof Result.Unknown) {
       giveUp(offer, "worker " + offer.lessee().worker() + " interrupted it, because it is shutting down or lost its lease");
     } else if (report.result() != null) {
@@ -787,6 +792,13 @@ public final class TaskBoard {
   }
 
   // ----------------------------------------------------------------------------------------------------- status
+
+  /** Returns whether no task is waiting or running. */
+  public boolean isEmpty() {
+    try (ShortLock _ = lock.hold()) {
+      return queues.values().stream().allMatch(queue -> queue.open == 0);
+    }
+  }
 
   /** Returns this node's open tasks and connected workers. */
   public TaskStatus status() {

@@ -1,0 +1,124 @@
+package io.raftoral.simulation.junit;
+
+import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.SimWorker;
+import io.raftoral.simulation.world.World;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.worker.WorkerBuilder;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** The workers of one simulated cluster. They reach every node that is up, whatever the partitions between nodes. */
+final class SimulatedWorkers implements SimWorker.Environment {
+  private static final long LATENCY_NANOS = 100_000;
+
+  private final Session session;
+  private final World world;
+  private final EngineThreads.Kind threads;
+  private final Envelopes envelopes;
+  private final List<SimWorker> processes = new ArrayList<>();
+
+  /** The task names that each process has asked for. */
+  private final Map<SimWorker, List<String>> names = new HashMap<>();
+
+  /** The workers that are replaced when they are killed. */
+  private final List<Consumer<Worker.Builder>> supervised = new ArrayList<>();
+
+  private int started;
+
+  SimulatedWorkers(Session session, World world, EngineThreads.Kind threads, Envelopes envelopes) {
+    this.session = session;
+    this.world = world;
+    this.threads = threads;
+    this.envelopes = envelopes;
+  }
+
+  /** Starts a worker that is replaced whenever it is killed. */
+  void supervise(Consumer<Worker.Builder> configuration) {
+    supervised.add(configuration);
+    start(configuration);
+  }
+
+  private void start(Consumer<Worker.Builder> configuration) {
+    Worker.Builder builder = new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (started + 1));
+    configuration.accept(builder);
+    var _ = builder.start();
+  }
+
+  /** Creates the process of a worker. */
+  SimWorker newProcess() {
+    SimWorker process = new SimWorker(world, "worker." + ++started, this, threads);
+    processes.add(process);
+    return process;
+  }
+
+  /** Kills all workers, and replaces the supervised ones. */
+  void killAll() {
+    processes.forEach(SimWorker::kill);
+    processes.clear();
+    names.clear();
+    supervised.forEach(this::start);
+  }
+
+  /**
+   * Returns whether a task is leased, or waits for a worker that exists. Workers and leases use the monotonic clock, so
+   * skipping time would fire the timers of workflows too early.
+   */
+  boolean isBusy() {
+    for (int node = 1; node <= nodes(); node++) {
+      WorkflowEngine engine = session.control().engine(node);
+      if (engine != null && !engine.requests().tasks().isEmpty()) {
+        if (engine.requests().tasks().status().tasks().stream().anyMatch(this::willProgress)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean willProgress(TaskStatus.Demand task) {
+    // A process that has not sent a request yet may handle any task.
+    return task.running() > 0
+        || task.waiting() > 0
+            && processes.stream()
+                .anyMatch(each -> each.isAlive() && names.getOrDefault(each, List.of(task.name())).contains(task.name()));
+  }
+
+  @Override
+  public int nodes() {
+    return session.size();
+  }
+
+  @Override
+  public void onNode(int node, Consumer<WorkflowEngine> action) {
+    WorkflowEngine engine = session.control().engine(node);
+    if (engine != null) {
+      action.accept(engine);
+    }
+  }
+
+  @Override
+  public List<Long> delaysNanos(SimWorker worker, int node) {
+    return List.of(LATENCY_NANOS);
+  }
+
+  @Override
+  public void onRequest(SimWorker worker, Request request) {
+    if (request instanceof Request.AwaitTasks poll) {
+      names.put(worker, poll.names());
+    }
+  }
+
+  @Override
+  public void await(BooleanSupplier condition) {
+    session.runFor(Session.PATIENCE, condition);
+  }
+}

@@ -1,0 +1,205 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What tasks do that local side effects do not: they wait for workers, and lose them. */
+class SimulatedWorkersTest {
+  private static final TaskType<String, String> RENDER =
+      TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)));
+
+  @DistributedWorkflow
+  public static class Report {
+    public String run(String title) {
+      return Workflow.task(RENDER, title).call();
+    }
+  }
+
+  private final SimulatedCluster.Builder builder = VirtualCluster.of(3).owners(Owners.EVERY_NODE);
+  private final List<String> begun = new ArrayList<>();
+
+  @SuppressWarnings("NullAway.Init")
+  private VirtualCluster cluster;
+
+  @AfterEach
+  void closeCluster() {
+    cluster.close();
+  }
+
+  private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
+    return WorkflowType.of("report", 1, String.class, String.class, code);
+  }
+
+  private WorkflowType<String, String> open(WorkflowCode<String, String> code) {
+    WorkflowType<String, String> type = type(code);
+    cluster = builder.register(type).open();
+    return type;
+  }
+
+  private Worker startWorker(Duration taskTime) {
+    return cluster.client().worker()
+        .lease(Duration.ofSeconds(2))
+        .handle(
+            RENDER,
+            (input, effect) -> {
+              begun.add(input);
+              Objects.requireNonNull(SimRuntime.ofEffect()).sleep(taskTime.toNanos());
+              return input + effect.attempt();
+            })
+        .start();
+  }
+
+  private void awaitBegun(int count) {
+    cluster.session().await("the tasks", () -> begun.size() >= count);
+  }
+
+  @Test
+  void anAnnotatedWorkflowCallsATask() {
+    cluster = builder.register(Report.class).worker(worker -> worker.handle(RENDER, (title, effect) -> title + ".pdf")).open();
+    assertThat(cluster.start(Report::run, "w", "sales").result()).isEqualTo("sales.pdf");
+  }
+
+  @Test
+  void waitingForAWorkerUsesNoAttemptAndNoTimeoutAndSurvivesFailovers() {
+    var type =
+        open((context, input) ->
+            context.task(RENDER, input)
+                .withDelivery(Delivery.AT_MOST_ONCE)
+                .withTimeout(Duration.ofSeconds(1))
+                .withTotalTimeout(Duration.ofSeconds(1))
+                .call());
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+    cluster.advance(Duration.ofDays(1));
+    cluster.restartAll();
+    cluster.advance(Duration.ofDays(1));
+
+    assertThat(run.describe().activities().getFirst().brief()).isEqualTo("waits for a worker for task render");
+    TaskStatus.Demand demand = cluster.client().tasks().status().tasks().getFirst();
+    assertThat(demand.oldestWorkflowId()).isEqualTo("w");
+    assertThat(demand.oldestAge()).isGreaterThan(Duration.ofHours(47));
+    var _ = startWorker(Duration.ofMillis(100));
+    assertThat(run.result()).isEqualTo("a1");
+  }
+
+  @Test
+  void aTaskThatWaitsForAWorkerCanBeCancelled() {
+    var type = open((context, input) -> context.task(RENDER, input).call());
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+    cluster.advance(Duration.ofSeconds(1));
+    run.cancel("not needed");
+    assertThatThrownBy(run::result).hasMessageContaining("not needed");
+    assertThat(cluster.client().tasks().status().tasks()).isEmpty();
+  }
+
+  @Test
+  void heartbeatsKeepATaskThatOutlastsItsLease() {
+    var type = open((context, input) -> context.task(RENDER, input).call());
+    var _ = startWorker(Duration.ofSeconds(7));
+    assertThat(cluster.start(type, "w", "a").result()).isEqualTo("a1");
+  }
+
+  @Test
+  void aLostWorkerTimesOutItsAttemptAndItsQueuePermitIsRetained() {
+    var type = open((context, input) -> context.task(RENDER, input).withLimit("printer").call());
+    cluster.client().queues().put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofMinutes(1)));
+    var _ = startWorker(Duration.ofHours(1));
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+    awaitBegun(1);
+    Instant lost = cluster.now();
+    cluster.killWorkers();
+    var _ = startWorker(Duration.ZERO);
+
+    assertThat(run.result()).isEqualTo("a2");
+    assertThat(Duration.between(lost, cluster.now())).isGreaterThan(Duration.ofSeconds(59));
+    assertThat(run.describe().journal()).anyMatch(entry -> entry.value().contains("sent no heartbeat within its lease of PT2S"));
+  }
+
+  @Test
+  void aLostWorkerLeavesAnAtMostOnceOutcomeUnknown() {
+    var type = open((context, input) -> context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+    var _ = startWorker(Duration.ofHours(1));
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+    awaitBegun(1);
+    cluster.killWorkers();
+    var _ = startWorker(Duration.ZERO);
+    assertThatThrownBy(run::result).hasMessageContaining("OutcomeUnknownException");
+    assertThat(begun).hasSize(1);
+  }
+
+  @Test
+  void scalingToZeroAndBackFailsNoAttempt() {
+    var type = open((context, input) -> context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+    List<SimulatedRun<String>> runs = IntStream.range(0, 40).mapToObj(i -> cluster.start(type, "w" + i, i + "-")).toList();
+    List<Worker> workers = List.of(startWorker(Duration.ofMillis(200)), startWorker(Duration.ofMillis(200)));
+    awaitBegun(10);
+    workers.forEach(Worker::close);
+    assertThat(begun.size()).isLessThan(runs.size());
+    cluster.advance(Duration.ofHours(1));
+
+    var _ = startWorker(Duration.ofMillis(10));
+    assertThat(runs).extracting(SimulatedRun::result).allMatch(result -> result.endsWith("-1"));
+    assertThat(begun).hasSize(runs.size());
+  }
+
+  @Test
+  void aNodeWithoutQuorumDoesNotTieUpWorkers() {
+    var type = open((context, input) -> context.task(RENDER, input).call());
+    List<String> ids = IntStream.range(0, 90).mapToObj(i -> "w" + i).toList();
+    ids.forEach(id -> cluster.start(type, id, id));
+    cluster.advance(Duration.ofSeconds(1));
+    String isolated = cluster.nodes().stream().filter(node -> !node.equals(cluster.leader())).findFirst().orElseThrow();
+    cluster.partition(isolated);
+    cluster.session().runFor(Duration.ofSeconds(2), () -> false);
+
+    var _ = startWorker(Duration.ofMillis(20));
+    // 240 ms of work, and one take that the isolated node holds for 200 ms.
+    assertThat(cluster.session().runFor(Duration.ofMillis(700), () -> begun.size() >= ids.size())).isTrue();
+    assertThat(begun).containsExactlyInAnyOrderElementsOf(ids);
+  }
+
+  @Test
+  void aLocalEffectCanBecomeATaskWhileRunsAreOpen() {
+    var type =
+        open((context, input) -> context.sideEffect("render", String.class, effect -> "local").call() + context.receive("go", String.class));
+    SimulatedRun<String> run = cluster.start(type, "w", "a");
+    cluster.advance(Duration.ofSeconds(1));
+    cluster.deploy(type((context, input) -> context.task(RENDER, input).withRetry(RetryPolicy.NONE).call() + context.receive("go", String.class)));
+    run.signal("go", "!");
+    assertThat(run.result()).isEqualTo("local!");
+  }
+
+  @Test
+  void anOversizedInputFailsWithoutAWorker() {
+    var type = open((context, input) -> context.task(RENDER, input.repeat(1 << 20)).call());
+    assertThatThrownBy(cluster.start(type, "w", "a")::result)
+        .hasMessageContaining("the input of task render in w has 1048578 bytes")
+        .hasMessageContaining("the task was not run");
+  }
+
+  @Test
+  void aTaskNeedsARetryPolicy() {
+    var type = open((context, input) -> context.task(TaskType.of("bare", String.class, String.class), input).call());
+    assertThatThrownBy(cluster.start(type, "w", "a")::result).hasMessageContaining("task bare has no retry policy");
+  }
+}
