@@ -70,6 +70,13 @@ final class TaskWorkload implements SimWorker.Environment {
   private final Map<String, List<String>> executions = new HashMap<>();
 
   private final Map<SimWorker, Long> partitionedUntilNanos = new HashMap<>();
+
+  /** The attempt and owner for which each execution ID was issued. */
+  private final Map<String, EffectContext> issued = new HashMap<>();
+
+  /** Whether the response that is being sent arrives late, and is the last one before a partition. */
+  private boolean lastResponse;
+
   private int started;
   private boolean healed;
 
@@ -253,6 +260,11 @@ final class TaskWorkload implements SimWorker.Environment {
     if (healed) {
       return List.of(delayNanos);
     }
+    if (lastResponse) {
+      lastResponse = false;
+      partitionedUntilNanos.put(worker, world.nowNanos() + 2 * leaseMs * NANOS_PER_MS);
+      return List.of(leaseMs * NANOS_PER_MS / 5);
+    }
     if (world.nowNanos() < partitionedUntilNanos.getOrDefault(worker, 0L) || random.chance(lossChance)) {
       return List.of();
     }
@@ -272,9 +284,14 @@ final class TaskWorkload implements SimWorker.Environment {
   public void onResponse(SimWorker worker, Request request, Answer answer) {
     if (answer instanceof Answer.TaskBatch batch) {
       for (TaskExecution execution : batch.executions()) {
+        EffectContext earlier = issued.putIfAbsent(execution.id(), execution.effect());
+        if (earlier != null && !earlier.equals(execution.effect())) {
+          violated("an execution ID to name one execution", execution.id() + " for " + earlier + " and " + execution.effect());
+        }
         renewedNanos.put(execution.id(), world.nowNanos());
         executions.computeIfAbsent(execution.effect().idempotencyKey(), _ -> new ArrayList<>()).add(execution.id());
       }
+      lastResponse = !batch.executions().isEmpty() && random.chance(0.15);
       if (!batch.rejections().isEmpty()) {
         marks.hit(Mark.TASK_REPORT_REJECTED);
       }
