@@ -63,6 +63,8 @@ final class Thrown {
           "io.raftoral.workflow.base.",
           "io.raftoral.workflow.payload.",
           "io.raftoral.workflow.engine.runtime.",
+          "io.raftoral.workflow.client.ThreadWorkerRuntime",
+          "io.raftoral.workflow.worker.",
           "io.raftoral.workflow.weave.");
 
   private int left = MAX_CHARS;
