@@ -600,7 +600,7 @@ task('Who has a token gives it once, and all that the page asks for has it', asy
   const field = page.getByLabel('Access token');
   await field.fill('another one');
   await page.keyboard.press('Enter');
-  await sees(page, 'the token is not known here');
+  await sees(page, 'the access token is not valid');
   await field.fill(double.token);
   await page.keyboard.press('Enter');
   await page.locator('.liveness.live').waitFor();

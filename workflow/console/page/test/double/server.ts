@@ -68,7 +68,7 @@ export async function startDouble(page: string, port = 0): Promise<Double> {
         type: 'about:blank',
         title: 'Unauthorized',
         status: 401,
-        detail: 'the token is not known here',
+        detail: 'the access token is not valid',
         code: 'UNAUTHENTICATED',
         retryable: false,
       };

@@ -244,7 +244,7 @@ final class ActionRoutes {
     List<String> active = acting(id);
     if (node != null && active.contains(node)) {
       throw ProblemException.badRequest(
-          node + " runs \"" + id + "\" actively, so it cannot be left out there: retry it, or mend its code");
+          node + " is the owner of \"" + id + "\", so its replica cannot be skipped: retry it, or fix the workflow code");
     }
     List<RunReplica> replicas = client.replicas(id);
     for (RunReplica replica : call.dryRun() ? List.<RunReplica>of() : replicas) {

@@ -132,7 +132,7 @@ final class BatchFile {
       }
       return new Kept(head, lines, Files.getLastModifiedTime(file).toInstant(), new BatchFile(file, envelopes));
     } catch (IOException | JacksonException | PayloadException e) {
-      LOG.warn("{} holds no batch that can be read: {}", file, e.toString());
+      LOG.warn("{} is not a readable batch file: {}", file, e.toString());
       return null;
     }
   }
@@ -155,7 +155,7 @@ final class BatchFile {
 
   private void failed(Exception e) {
     broken = true;
-    LOG.warn("What becomes of a batch cannot be kept in {}: {}", file, e.toString());
+    LOG.warn("The progress of a batch cannot be stored in {}: {}", file, e.toString());
   }
 
   /** Nothing comes for now. */

@@ -105,7 +105,7 @@ final class BatchRoutes {
             });
     if (!batch.view().command().equals(command)) {
       throw new ProblemException(
-          409, "ID_IN_USE", "nothing was done: this Idempotency-Key belongs to batch " + batch.id() + ", which does something else; take another one");
+          409, "ID_IN_USE", "nothing was done: this Idempotency-Key belongs to batch " + batch.id() + ", which does something else; use a new key");
     }
     return under(batch);
   }
@@ -188,7 +188,7 @@ final class BatchRoutes {
         }
       }
       if (found.size() > MAX_RUNS) {
-        throw ProblemException.badRequest("more than " + MAX_RUNS + " runs match; choose fewer, and do the rest afterwards");
+        throw ProblemException.badRequest("more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
       }
       if (page.nextPageToken().isEmpty()) {
         earlier.removeAll(found.keySet());

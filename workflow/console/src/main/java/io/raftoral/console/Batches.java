@@ -74,7 +74,7 @@ final class Batches {
 
   private void checkRoom() {
     if (kept().values().stream().filter(batch -> !batch.isOver()).count() >= MAX_RUNNING) {
-      throw new ProblemException(429, "OVERLOADED", MAX_RUNNING + " batches are under way, which is the limit; wait for one or stop it");
+      throw new ProblemException(429, "OVERLOADED", MAX_RUNNING + " batches are running, which is the limit; wait for one or stop it");
     }
   }
 
@@ -94,7 +94,7 @@ final class Batches {
     return kept().values().stream()
         .filter(batch -> id.equals(batch.id()))
         .findFirst()
-        .orElseThrow(() -> ProblemException.notFound("there is no batch " + id + " here: each console knows its own latest ones, so a proxy has to ask the same one each time"));
+        .orElseThrow(() -> ProblemException.notFound("there is no batch " + id + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
   }
 
   /** The newest first. */

@@ -75,7 +75,7 @@ final class EventRoutes {
     }
     List<String> runs = call.texts("run", MAX_RUNS);
     if (streams.get() >= MAX_STREAMS) {
-      throw new ProblemException(429, "OVERLOADED", MAX_STREAMS + " streams of events are open here, which is the limit; close some");
+      throw new ProblemException(429, "OVERLOADED", MAX_STREAMS + " event streams are open on this console, which is the limit; close some");
     }
     return new HttpAnswer(
         200,

@@ -89,7 +89,7 @@ final class JournalRoutes {
       from = after(page, last);
     }
     if (from < 0) {
-      throw ProblemException.badRequest("\"" + token + "\" is not a page token that this journal has given out");
+      throw ProblemException.badRequest("\"" + token + "\" is not a page token of this journal");
     }
     int to = Math.min(page.entries().size(), from + limit);
     return to == page.entries().size()

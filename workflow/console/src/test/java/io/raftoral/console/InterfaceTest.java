@@ -666,7 +666,7 @@ class InterfaceTest {
     assertThat(console.post("/runs/" + id + "/replicas/retry", "{\"node\": \"n1\"}").json().at("/replicas/0/state").asString())
         .isEqualTo("ACTIVE");
     assertThat(console.post("/runs/" + id + "/replicas/skip", "{\"node\": \"n1\"}").json().get("detail").asString())
-        .contains("n1 runs");
+        .contains("n1 is the owner of");
     assertThat(console.post("/runs/" + id + "/replicas/skip", null).status()).isEqualTo(200);
   }
 

@@ -194,7 +194,7 @@ public final class Call {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(request.body())).toString();
     } catch (CharacterCodingException e) {
-      throw ProblemException.badRequest("the body is no UTF-8");
+      throw ProblemException.badRequest("the body is not valid UTF-8");
     }
   }
 }

@@ -54,8 +54,8 @@ public final class Guard {
       throw new ProblemException(
           421,
           "FORBIDDEN",
-          "this console is not called \"" + name + "\": open it as " + String.join(" or ", hosts.stream().sorted().toList())
-              + ", or give it that name too");
+          "the host name \"" + name + "\" is not allowed: open the console as " + String.join(" or ", hosts.stream().sorted().toList())
+              + ", or allow the name with --console-hosts");
     }
   }
 
@@ -67,7 +67,7 @@ public final class Guard {
     String site = request.header("Sec-Fetch-Site");
     if (foreign || site != null && !site.equals("same-origin") && !site.equals("none")) {
       throw new ProblemException(
-          403, "FORBIDDEN", "a page of " + (origin == null ? "another site" : origin) + " may not ask this console; if that is its own page, a proxy in between has to pass on the header Host");
+          403, "FORBIDDEN", "cross-origin request from " + (origin == null ? "another site" : origin) + " rejected; a reverse proxy must forward the Host header");
     }
   }
 
@@ -79,7 +79,7 @@ public final class Guard {
       if (known != null) {
         return known;
       }
-      throw unauthenticated("the token is not known here");
+      throw unauthenticated("the access token is not valid");
     }
     if (request.certificate() != null) {
       try {
@@ -87,7 +87,7 @@ public final class Guard {
         if (identity.cluster().equals(cluster)) {
           return new Caller(identity.name(), readers.contains(identity.name()) ? Role.READER : Role.OPERATOR);
         }
-        throw unauthenticated("the certificate is of cluster " + identity.cluster() + ", and this is " + cluster);
+        throw unauthenticated("the certificate belongs to cluster " + identity.cluster() + ", but this is cluster " + cluster);
       } catch (CertificateProblemException e) {
         throw unauthenticated(String.valueOf(e.getMessage()));
       }
@@ -95,7 +95,7 @@ public final class Guard {
     if (open) {
       return new Caller("loopback", Role.OPERATOR);
     }
-    throw unauthenticated("say who you are, with a token (Authorization: Bearer …) or a client certificate");
+    throw unauthenticated("authentication is required: use a token (Authorization: Bearer …) or a client certificate");
   }
 
   private static ProblemException unauthenticated(String why) {

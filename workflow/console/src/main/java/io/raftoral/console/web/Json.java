@@ -81,11 +81,11 @@ public final class Json {
     try {
       return Json.MAPPER.readTree(text);
     } catch (StreamConstraintsException e) {
-      throw ProblemException.badRequest("the body has more levels, or longer names or numbers, than are allowed");
+      throw ProblemException.badRequest("the body exceeds the limits on JSON nesting depth, name length or number length");
     } catch (JacksonException e) {
       TokenStreamLocation at = e.getLocation();
       String where = at == null ? "" : ": see line " + at.getLineNr() + ", column " + at.getColumnNr();
-      throw ProblemException.badRequest("the body is no JSON" + where);
+      throw ProblemException.badRequest("the body is not valid JSON" + where);
     }
   }
 
@@ -93,18 +93,18 @@ public final class Json {
   static <T> T record(String text, Class<T> type) {
     JsonNode tree = tree(text);
     if (!tree.isObject()) {
-      throw ProblemException.badRequest("the body has to be an object, with fields in braces");
+      throw ProblemException.badRequest("the body must be a JSON object");
     }
     try {
       return Json.MAPPER.treeToValue(tree, type);
     } catch (UnrecognizedPropertyException e) {
       Collection<Object> known = e.getKnownPropertyIds();
       throw ProblemException.badRequest(
-          "the body has a field \"" + path(e) + "\", which is none of " + (known == null ? List.of() : known.stream().sorted().toList()));
+          "the body has an unknown field \"" + path(e) + "\"; the valid fields are " + (known == null ? List.of() : known.stream().sorted().toList()));
     } catch (MismatchedInputException e) {
       throw ProblemException.badRequest("\"" + path(e) + "\" must be " + words(e.getTargetType()));
     } catch (JacksonException e) {
-      throw ProblemException.badRequest("\"" + path(e) + "\" does not fit: " + e.getOriginalMessage());
+      throw ProblemException.badRequest("\"" + path(e) + "\" is invalid: " + e.getOriginalMessage());
     }
   }
 
@@ -126,7 +126,7 @@ public final class Json {
       return "one of " + Arrays.toString(type.getEnumConstants());
     }
     if (type == String.class) {
-      return "a text";
+      return "a string";
     }
     if (type == Instant.class) {
       return "a time such as 2027-01-31T05:00:00Z";

@@ -61,12 +61,12 @@ public final class Page implements HttpServer.Handler {
   @Override
   public HttpAnswer handle(HttpRequest request) {
     if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
-      throw new ProblemException(405, "BAD_REQUEST", "the page's files can be read, and nothing else");
+      throw new ProblemException(405, "BAD_REQUEST", "static files support only GET and HEAD");
     }
     String name = request.path().equals("/") ? "index.html" : request.path().substring(1);
     File file = NAME.matcher(name).matches() ? find(name) : null;
     if (file == null) {
-      throw ProblemException.notFound("the console has no page " + request.path() + ": it begins at /");
+      throw ProblemException.notFound("the console has no page " + request.path() + ": its start page is /");
     }
     Map<String, String> headers = Map.of("Content-Type", file.type(), "ETag", file.tag());
     HttpAnswer.Whole body = new HttpAnswer.Whole(file.bytes());

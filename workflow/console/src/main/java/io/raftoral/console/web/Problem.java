@@ -68,7 +68,7 @@ public record Problem(
 
   /** A defect, whose origin is in the log. */
   static Problem defect() {
-    return of(500, "FAILED", "this failed for a reason that nobody expected: see the console's log", false);
+    return of(500, "FAILED", "unexpected internal error: see the console's log", false);
   }
 
   private static int status(RefusedException.Code code) {

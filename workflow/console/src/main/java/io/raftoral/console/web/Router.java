@@ -121,7 +121,7 @@ public final class Router implements HttpServer.Handler {
       return route.action().answer(found);
     }
     if (others.isEmpty()) {
-      throw ProblemException.notFound("nothing is at " + request.path() + ": see " + base + "/openapi.yaml");
+      throw ProblemException.notFound("there is no endpoint " + request.path() + ": see " + base + "/openapi.yaml");
     }
     return answer(
             Problem.of(new ProblemException(405, "BAD_REQUEST", request.path() + " takes " + String.join(", ", others))))
@@ -140,8 +140,8 @@ public final class Router implements HttpServer.Handler {
     for (String name : query.keySet()) {
       if (!route.parameters().contains(name)) {
         throw ProblemException.badRequest(
-            "there is no parameter \"" + name + "\" here"
-                + (route.parameters().isEmpty() ? "" : ", but " + String.join(", ", new TreeSet<>(route.parameters()))));
+            "unknown parameter \"" + name + "\""
+                + (route.parameters().isEmpty() ? "" : "; the valid parameters are " + String.join(", ", new TreeSet<>(route.parameters()))));
       }
     }
   }

@@ -63,7 +63,7 @@ public final class Tokens {
       }
     }
     if (known.isEmpty()) {
-      throw new ConfigurationException("console: " + file + " has no tokens; write \"operator NAME TOKEN\", one a line");
+      throw new ConfigurationException("console: " + file + " has no tokens; write \"operator NAME TOKEN\", one per line");
     }
     return new Tokens(known);
   }

@@ -47,7 +47,7 @@ public final class Uris {
         int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
         int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
         if (high < 0 || low < 0) {
-          throw ProblemException.badRequest("the address has a % that is not followed by two hexadecimal digits; write %25");
+          throw ProblemException.badRequest("the URL has a % that is not followed by two hexadecimal digits; write %25");
         }
         out.write(high << 4 | low);
         i += 2;
@@ -58,7 +58,7 @@ public final class Uris {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(out.toByteArray())).toString();
     } catch (CharacterCodingException e) {
-      throw ProblemException.badRequest("the address is no UTF-8 where it is percent-encoded");
+      throw ProblemException.badRequest("the percent-encoded bytes of the URL are not valid UTF-8");
     }
   }
 

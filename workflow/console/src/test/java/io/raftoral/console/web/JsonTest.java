@@ -28,18 +28,18 @@ class JsonTest {
   @Test
   void whatIsNoObjectIsRefused() {
     for (String body : List.of("null", "[]", "1", "\"x\"")) {
-      refused(body, "the body has to be an object, with fields in braces");
+      refused(body, "the body must be a JSON object");
     }
-    refused("{\"id\": \"a\",\n  \"", "the body is no JSON: see line 2, column 4");
-    refused("{} {}", "the body is no JSON: see line 1, column 4");
-    refused("[".repeat(5000), "the body has more levels, or longer names or numbers, than are allowed");
+    refused("{\"id\": \"a\",\n  \"", "the body is not valid JSON: see line 2, column 4");
+    refused("{} {}", "the body is not valid JSON: see line 1, column 4");
+    refused("[".repeat(5000), "the body exceeds the limits on JSON nesting depth, name length or number length");
   }
 
   @Test
   void aFieldThatDoesNotFitIsNamed() {
-    refused("{\"di\": 1}", "the body has a field \"di\", which is none of [filter, id, input, position]");
+    refused("{\"di\": 1}", "the body has an unknown field \"di\"; the valid fields are [filter, id, input, position]");
     refused("{\"position\": \"x\"}", "\"position\" must be a whole number");
-    refused("{\"id\": {}}", "\"id\" must be a text");
+    refused("{\"id\": {}}", "\"id\" must be a string");
     refused("{\"filter\": 1}", "\"filter\" must be an object");
     refused("{\"filter\": {\"colours\": 1}}", "\"filter.colours\" must be a list");
     refused("{\"filter\": {\"colours\": [\"RED\", \"GREY\"]}}", "\"filter.colours[1]\" must be one of [RED, BLUE]");
