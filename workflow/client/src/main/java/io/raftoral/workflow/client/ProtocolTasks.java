@@ -89,8 +89,8 @@ final class ProtocolTasks implements Tasks {
   @Override
   public TaskStatus status() {
     Map<String, CompletableFuture<Answer>> answers = new TreeMap<>();
-    nodes(true).forEach((node, address) -> answers.put(node, requester.askNode(address, new Request.AskTasks(node), REQUEST_MS)));
-    Deadline deadline = Deadline.afterMs(REQUEST_MS + PAUSE_MS);
+    nodes(true).forEach((node, address) -> answers.put(node, askTasks(node, address)));
+    Deadline deadline = Deadline.afterMs(2 * REQUEST_MS + PAUSE_MS);
     Map<String, TaskStatus.Demand> tasks = new TreeMap<>();
     Map<String, TaskStatus.ConnectedWorker> workers = new TreeMap<>();
     List<String> unresponsive = new ArrayList<>();
@@ -104,6 +104,14 @@ final class ProtocolTasks implements Tasks {
           }
         });
     return new TaskStatus(List.copyOf(tasks.values()), List.copyOf(workers.values()), unresponsive);
+  }
+
+  /** Asks twice, because a client that cannot reach the advertised address takes another route only after a failure. */
+  private CompletableFuture<Answer> askTasks(String node, String address) {
+    Request request = new Request.AskTasks(node);
+    return requester
+        .askNode(address, request, REQUEST_MS)
+        .exceptionallyCompose(failure -> requester.askNode(address, request, REQUEST_MS));
   }
 
   private static TaskStatus.Demand merge(TaskStatus.Demand one, TaskStatus.Demand other) {
