@@ -1,0 +1,165 @@
+package io.raftoral.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.ConsoleOptions;
+import io.raftoral.workflow.NodeStatus;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code examples/python} as real processes against three nodes, each with a console. Needs {@code python3}. */
+@Timeout(180)
+class PythonWorkerIT {
+  private static final Path SCRIPT = Path.of(System.getProperty("raftoral.root"), "examples/python/word_count.py");
+  private static final String TOKEN = "0123456789abcdef-worker";
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  record Book(List<String> pages) {}
+
+  private static final TaskType<Book, Integer> COUNT_WORDS =
+      TaskType.of("count-words", Book.class, Integer.class).withRetry(RetryPolicy.exponential(5, Duration.ofMillis(10)));
+
+  /** Counts the words of a book with the given number of pages, each of three words. */
+  private static final WorkflowType<Integer, Integer> COUNT =
+      WorkflowType.of(
+          "count", 1, Integer.class, Integer.class,
+          (context, pages) -> context.task(COUNT_WORDS, new Book(Collections.nCopies(pages, "één two 三"))).call());
+
+  @TempDir private Path directory;
+  private final List<RaftoralNode> nodes = new ArrayList<>();
+  private final List<Process> processes = new ArrayList<>();
+  private List<String> consoles = List.of();
+
+  private record PythonProcess(Process process, Path output) {
+    String log() throws IOException {
+      return Files.readString(output);
+    }
+
+    void awaitLog(String text) {
+      await().atMost(PATIENCE).untilAsserted(() -> assertThat(log()).contains(text));
+    }
+
+    void signal(String name) throws IOException, InterruptedException {
+      assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start().waitFor()).isZero();
+    }
+  }
+
+  @BeforeEach
+  void startCluster() throws IOException {
+    Path tokens = Files.writeString(directory.resolve("tokens"), "worker py " + TOKEN);
+    Map<String, String> peers = new TreeMap<>();
+    List.of("n1", "n2", "n3").forEach(name -> peers.put(name, "127.0.0.1:" + FreePorts.next()));
+    peers.forEach(
+        (name, address) ->
+            nodes.add(
+                Raftoral.node(name)
+                    .listen(address)
+                    .peers(peers)
+                    .dataDir(directory.resolve(name))
+                    .owners(Owners.EVERY_NODE)
+                    .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
+                    .register(COUNT)
+                    .start()));
+    await()
+        .atMost(PATIENCE)
+        .until(() -> client().clusterStatus().nodes().stream().filter(node -> node.console() != null && !node.role().equals("learner")).count() == 3);
+    consoles = client().clusterStatus().nodes().stream().map(NodeStatus::console).map(String::valueOf).toList();
+  }
+
+  @AfterEach
+  void stop() {
+    processes.forEach(Process::destroyForcibly);
+    nodes.forEach(RaftoralNode::kill);
+  }
+
+  private RaftoralClient client() {
+    return nodes.getLast().client();
+  }
+
+  private PythonProcess startWorker(String token) throws IOException {
+    Path output = directory.resolve("worker-" + processes.size() + ".log");
+    ProcessBuilder builder =
+        new ProcessBuilder("python3", "-B", SCRIPT.toString()).redirectErrorStream(true).redirectOutput(output.toFile());
+    builder.environment().putAll(Map.of("RAFTORAL_CONSOLES", String.join(",", consoles), "RAFTORAL_TOKEN", token, "RAFTORAL_LEASE_SECONDS", "3"));
+    processes.add(builder.start());
+    return new PythonProcess(processes.getLast(), output);
+  }
+
+  private void awaitProgress(String id) {
+    await().atMost(PATIENCE).until(() -> client().describe(id).activities().stream().anyMatch(each -> each.reported() != null));
+  }
+
+  @Test
+  void aWorkerReportsFailuresStopsCancelledTasksAndFinishesItsWorkOnSigterm() throws Exception {
+    PythonProcess unauthorized = startWorker("not-a-token-of-this-console");
+    assertThat(unauthorized.process().waitFor()).isEqualTo(1);
+    assertThat(unauthorized.log()).contains("status 401");
+
+    PythonProcess worker = startWorker(TOKEN);
+    assertThatThrownBy(() -> client().start(COUNT, "empty", 0).result()).hasMessageContaining("the document has no pages");
+    assertThat(worker.log()).doesNotContain("Attempt 2");
+
+    var _ = client().start(COUNT, "endless", 10_000);
+    worker.awaitLog("Counting endless");
+    client().terminate("endless", "test");
+    worker.awaitLog("Task count-words of endless was cancelled");
+
+    // Longer than the lease, so it finishes only if heartbeats continue during the shutdown.
+    var running = client().start(COUNT, "long", 50);
+    worker.awaitLog("Counting long");
+    worker.signal("TERM");
+    worker.awaitLog("Shutting down");
+    var next = client().start(COUNT, "next", 1);
+    assertThat(worker.process().waitFor()).isZero();
+    assertThat(running.result()).isEqualTo(150);
+    assertThat(worker.log()).doesNotContain("Counting next");
+
+    PythonProcess successor = startWorker(TOKEN);
+    assertThat(next.result()).isEqualTo(3);
+    assertThat(successor.log()).contains("Counting next from page 0, attempt 1");
+  }
+
+  @Test
+  void tasksSurviveAFrozenWorkerAKilledWorkerAndAKilledNode() throws Exception {
+    PythonProcess frozen = startWorker(TOKEN);
+    var book = client().start(COUNT, "book", 60);
+    awaitProgress("book");
+    frozen.signal("STOP");
+    PythonProcess killed = startWorker(TOKEN);
+    killed.awaitLog("attempt 2");
+    assertThat(killed.log()).containsPattern("Counting book from page [1-9]\\d*, attempt 2");
+    killed.signal("KILL");
+    frozen.signal("CONT");
+    frozen.awaitLog("Task count-words of book was cancelled");
+    assertThat(book.result()).isEqualTo(180);
+
+    var runs = IntStream.range(0, 24).mapToObj(i -> client().start(COUNT, "run-" + i, 5)).toList();
+    frozen.awaitLog("Counting run-");
+    // The worker uses this node's console.
+    nodes.getFirst().kill();
+    runs.forEach(run -> assertThat(run.result()).isEqualTo(15));
+  }
+}
