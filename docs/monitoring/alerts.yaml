@@ -156,6 +156,19 @@ groups:
           summary: "More than a tenth of the workflows {{ $labels.type }} fail in {{ $labels.cluster }}"
           action: "raftoral workflow list --status FAILED --since 1h names them, and describe has the cause."
 
+      - alert: RaftoralTasksWithoutWorker
+        # Evaluated per node, because a node whose tasks no worker can reach is a problem even if the others have workers.
+        expr: >-
+          sum by (cluster, task) (
+            max by (cluster, node, task) (raftoral_tasks_waiting) > 0
+            unless max by (cluster, node, task) (raftoral_tasks_workers) > 0)
+        # Long enough for an autoscaler to start a worker from zero.
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} tasks named {{ $labels.task }} wait in {{ $labels.cluster }}, and no worker is connected"
+          action: "raftoral task list shows the connected workers and their tasks. Start a worker that handles {{ $labels.task }}."
+
       - alert: RaftoralEffectsFail
         expr: >-
           sum by (cluster, type, effect) (increase(raftoral_engine_effect_seconds_count{outcome=~"failed|timed_out|unknown"}[1h]))

@@ -288,3 +288,41 @@ tests:
         exp_samples:
           - {labels: '{node="n1"}', value: 1}
       - {expr: 'ALERTS{alertname="RaftoralRunsQuarantined"}', eval_time: 30m, exp_samples: []}
+
+  - name: tasks without a worker are reported until one connects
+    interval: 1m
+    input_series:
+      # A worker connects after 20 minutes.
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n1", task="render"}', values: "2+0x30"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n1", task="render"}', values: "0+0x19 1+0x10"}
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n2", task="render"}', values: "3+0x30"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n2", task="render"}', values: "0+0x19 1+0x10"}
+      # A backlog with workers, and a task that is scaled to zero without a backlog.
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n1", task="busy"}', values: "900+0x30"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n1", task="busy"}', values: "4+0x30"}
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n1", task="idle"}', values: "0+0x30"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n1", task="idle"}', values: "0+0x30"}
+      # An autoscaler starts the first worker within three minutes.
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n1", task="scaled"}', values: "0+0x6 5+0x23"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n1", task="scaled"}', values: "0+0x10 1+0x19"}
+      # Workers reach only one of the nodes.
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n1", task="cut"}', values: "0+0x30"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n1", task="cut"}', values: "2+0x30"}
+      - {series: 'raftoral_tasks_waiting{cluster="c", node="n2", task="cut"}', values: "7+0x14 0+0x15"}
+      - {series: 'raftoral_tasks_workers{cluster="c", node="n2", task="cut"}', values: "0+0x30"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RaftoralTasksWithoutWorker, exp_alerts: []}
+      - eval_time: 18m
+        alertname: RaftoralTasksWithoutWorker
+        exp_alerts:
+          - exp_labels: {cluster: c, task: render, severity: warning}
+            exp_annotations:
+              summary: "5 tasks named render wait in c, and no worker is connected"
+              action: "raftoral task list shows the connected workers and their tasks. Start a worker that handles render."
+      - {eval_time: 22m, alertname: RaftoralTasksWithoutWorker, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (task) (ALERTS{alertname="RaftoralTasksWithoutWorker", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{task="render"}', value: 1}
+          - {labels: '{task="cut"}', value: 1}

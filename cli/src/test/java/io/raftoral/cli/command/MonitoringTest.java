@@ -8,7 +8,9 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
@@ -52,6 +54,11 @@ class MonitoringTest {
       WorkflowType.of(
           "order", 1, String.class, String.class,
           (run, input) -> run.sideEffect("charge", String.class, call -> "receipt").call());
+
+  private static final WorkflowType<String, String> INVOICE =
+      WorkflowType.of(
+          "invoice", 1, String.class, String.class,
+          (run, input) -> run.task(TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE), input).call());
 
   @TempDir private Path directory;
 
@@ -119,11 +126,13 @@ class MonitoringTest {
     assertThat(expressions).hasSizeGreaterThan(20);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(ORDER).start()) {
+        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(ORDER).register(INVOICE).start()) {
       new RaftoralMetrics(node).bindTo(registry);
       // As when the node had been opened again.
       new RaftoralMetrics(node).bindTo(registry);
       node.client().queues().put("mail", QueueLimits.NONE);
+      // Without a worker the task stays on the node, which then has its meters.
+      var _ = node.client().start(INVOICE, "i-1", "");
       assertThat(node.client().start(ORDER, "o-1", "").result()).isEqualTo("receipt");
       await()
           .atMost(Duration.ofSeconds(60))
