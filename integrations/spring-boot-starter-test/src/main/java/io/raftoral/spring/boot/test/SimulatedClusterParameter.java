@@ -1,6 +1,7 @@
 package io.raftoral.spring.boot.test;
 
 import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.spring.boot.TaskHandlers;
 import io.raftoral.spring.boot.Workflows;
 import io.raftoral.workflow.WorkflowType;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -26,7 +27,12 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
             .getBean(Workflows.class)
             .types()
             .toArray(WorkflowType<?, ?>[]::new);
-    SimulatedCluster cluster = SimulatedCluster.of(NODES).register(types).build().open();
+    SimulatedCluster.Builder builder = SimulatedCluster.of(NODES).register(types);
+    TaskHandlers handlers = SpringExtension.getApplicationContext(context).getBean(TaskHandlers.class);
+    if (!handlers.isEmpty()) {
+      builder.worker(handlers::registerOn);
+    }
+    SimulatedCluster cluster = builder.build().open();
     context.getStore(OWN).put(SimulatedCluster.class, cluster);
     return cluster;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot.test.shop;
 
+import io.raftoral.spring.boot.TaskHandler;
 import org.springframework.stereotype.Component;
 
 /** Charges people. */
@@ -7,5 +8,10 @@ import org.springframework.stereotype.Component;
 class Bank {
   String charge(String order) {
     return "real receipt of " + order;
+  }
+
+  @TaskHandler("refund")
+  String refund(String order) {
+    return "refund of " + order;
   }
 }

@@ -2,6 +2,7 @@ package io.raftoral.spring.boot.test.shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.test.AutoConfigureRaftoral;
 import io.raftoral.workflow.RaftoralClient;
 import org.junit.jupiter.api.Test;
@@ -26,5 +27,11 @@ class WholeServiceTest {
   void aTestHasANodeOfItsOwn() {
     assertThat(client.start(Reminder::run, "r", "o-1", 0).result()).isEqualTo("real receipt of o-1");
     assertThat(client.clusterStatus().nodes()).hasSize(1);
+  }
+
+  @Test
+  void taskHandlersServeTheNodeAndASimulatedCluster(SimulatedCluster cluster) {
+    assertThat(client.start(Refund::run, "refund", "o-1").result()).isEqualTo("refund of o-1");
+    assertThat(cluster.client().start(Refund::run, "refund", "o-2").result()).isEqualTo("refund of o-2");
   }
 }
