@@ -53,8 +53,9 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: shop }
-      # Longer than preStop, spring.lifecycle.timeout-per-shutdown-phase and raftoral.shutdown.drain-timeout together.
-      terminationGracePeriodSeconds: 75
+      # Longer than preStop, spring.lifecycle.timeout-per-shutdown-phase, raftoral.worker.shutdown-timeout and
+      # raftoral.shutdown.drain-timeout together.
+      terminationGracePeriodSeconds: 95
       # Or a Service called raftoral-peers would be a setting.
       enableServiceLinks: false
       # Images of buildpacks do not run as root, and the volume belongs to root unless a group is named. The rest is what namespaces
@@ -128,7 +129,7 @@ spec:
     metadata:
       labels: { app: shop-clients, serves: shop }
     spec:
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 65
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       containers:

@@ -2,6 +2,8 @@ package com.example.shop;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
@@ -11,13 +13,15 @@ import io.raftoral.workflow.annotation.SideEffect;
 
 @DistributedWorkflow
 public class Checkout {
+  /** Implemented by {@link Carrier#label}. */
+  private static final TaskType<String, String> LABEL =
+      TaskType.of("label", String.class, String.class).withRetry(RetryPolicy.NONE);
+
   private final Bank bank;
-  private final Carrier carrier;
   @Replicated private String status = "NEW";
 
-  public Checkout(Bank bank, Carrier carrier) {
+  public Checkout(Bank bank) {
     this.bank = bank;
-    this.carrier = carrier;
   }
 
   public String run(String order, int cents) throws InterruptedException {
@@ -39,10 +43,9 @@ public class Checkout {
     return bank.charge(order, cents, Workflow.operationKey());
   }
 
-  /** Never runs again. If an instance dies meanwhile, nobody knows whether there is a label. */
-  @SideEffect(delivery = Delivery.AT_MOST_ONCE)
-  private String print(String order) throws InterruptedException {
-    return carrier.label(order);
+  /** Runs at most once, on a worker. If that worker or the run's node dies meanwhile, the outcome is unknown. */
+  private String print(String order) {
+    return Workflow.task(LABEL, order).withDelivery(Delivery.AT_MOST_ONCE).call();
   }
 
   @Query
