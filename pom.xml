@@ -609,6 +609,7 @@
             <exclude>io/raftoral/workflow/*Provider.java</exclude>
             <exclude>io/raftoral/workflow/NodeSettings.java</exclude>
           </sourceFileExcludes>
+          <legacyMode>true</legacyMode>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
         </configuration>

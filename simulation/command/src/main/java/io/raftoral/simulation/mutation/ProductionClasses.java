@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.jar.JarEntry;
 import java.util.stream.Stream;
 
-/** Finds classes by the names that people type: {@code raft.log}, {@code raft.Leader}, {@code workflow.engine.run}. */
+/** Finds classes by the names that people type: {@code raft.log}, {@code raft.Leader}, {@code workflow.engine.replica}. */
 final class ProductionClasses {
   private static final String OWN = "io.raftoral.";
 

@@ -12,7 +12,7 @@ public final class ApplicationFrames {
   /** Raftoral between the application and the journal, or the simulated cluster, and the JDK. */
   private static final Pattern LIBRARY =
       Pattern.compile(
-          "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.(run|runtime|state)|annotated|weave|base|payload|wire|client)\\.).*"
+          "io\\.raftoral\\.workflow\\.([A-Z]|(engine\\.[a-z]+|annotated|weave|base|payload|wire|client)\\.).*"
               + "|io\\.raftoral\\.simulation\\.junit\\.\\w+(?<!Test)(\\$.*)?|(java|jdk|sun)\\..*");
 
   private ApplicationFrames() {}

@@ -344,7 +344,7 @@ class ApplierTest {
   void entriesMustFollowOneAnother() {
     assertThatThrownBy(() -> applier.apply(List.of(new Committed.Commands(2, 1, List.of()))))
         .hasMessageContaining("entry 2")
-        .hasMessageContaining("applied 0");
+        .hasMessageContaining("the last applied index is 0");
   }
 
   @Test
