@@ -90,7 +90,8 @@ sealed interface Patch {
    */
   default byte[] apply(byte[] original) {
     AtomicInteger changes = new AtomicInteger();
-    ClassFile files = ClassFile.of();
+    // The JVM rejects the debug entry of a local variable whose code has become unreachable.
+    ClassFile files = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
     ClassModel model = files.parse(original);
     byte[] patched = files.transformClass(model, transform(changes));
     if (changes.get() == 0) {
