@@ -5,8 +5,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock for short critical sections that workflow threads share with the node's own threads. Usage: {@code try
- * (ShortLock _ = lock.hold()) { … }}.
+ * A lock for short critical sections that workflow threads share with the node's own threads. A class that owns
+ * its lock uses {@link #lock} and {@link #unlock} with {@code try} and {@code finally}, the only form in which Error
+ * Prone checks {@code @GuardedBy}. State that several objects share under a run's lock cannot be checked, and uses
+ * the shorter {@link #hold}.
  *
  * <p>A virtual thread that waits for a monitor releases its carrier. It gets one again only after the CPU-bound side
  * effects ahead of it, which can take seconds. In the meantime it keeps the locks that it already holds, and the
@@ -32,8 +34,8 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   /** The thread to wake when the lock is released. Guarded by this lock. */
   private transient EngineRuntime.@Nullable EngineThread pendingWakeup;
 
-  private ShortLock(boolean first) {
-    this.outer = first;
+  private ShortLock(boolean outer) {
+    this.outer = outer;
   }
 
   /** Creates a lock that is acquired before any other. A virtual thread that waits for it yields its carrier. */
@@ -48,16 +50,33 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
 
   /** Acquires the lock, waiting if necessary. {@link #close()} releases it. */
   public ShortLock hold() {
-    if (!tryLock()) {
-      if (!Thread.currentThread().isVirtual()) {
-        lock();
-      } else if (outer) {
-        acquireWithBackoff();
-      } else if (!trySpinLock(MAX_SPINS)) {
-        lock();
-      }
-    }
+    acquire();
     return this;
+  }
+
+  @Override
+  public void lock() {
+    acquire();
+  }
+
+  private void acquire() {
+    if (tryLock()) {
+      return;
+    }
+    if (Thread.currentThread().isVirtual()) {
+      acquireByPolling();
+    } else {
+      super.lock();
+    }
+  }
+
+  /** Acquires the lock as a virtual thread does. Not private, because the model checker has only platform threads. */
+  void acquireByPolling() {
+    if (outer) {
+      acquireWithBackoff();
+    } else if (!trySpinLock(MAX_SPINS)) {
+      super.lock();
+    }
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // The yield affects only timing, not correctness.
@@ -96,14 +115,19 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void unlock() {
     EngineRuntime.EngineThread woken = pendingWakeup;
     if (woken == null || getHoldCount() > 1) {
-      unlock();
+      super.unlock();
       return;
     }
     pendingWakeup = null;
-    unlock();
+    super.unlock();
     woken.wake();
+  }
+
+  @Override
+  public void close() {
+    unlock();
   }
 }
