@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -122,7 +123,7 @@ public final class SleepingRuns implements SleepScheduler {
     int resting = 0;
     while (remaining.hasNext() && resting < SLEEP_BATCH_SIZE) {
       RunHost host = remaining.next();
-      IdleState idle = idleState(host, settings.minSleepMs());
+      IdleState idle = prepareToSleep(host, settings.minSleepMs());
       if (idle == null) {
         continue;
       }
@@ -142,7 +143,7 @@ public final class SleepingRuns implements SleepScheduler {
 
   @Override
   public boolean tryProposeEarlySleep(RunHost host) {
-    IdleState idle = idleState(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
+    IdleState idle = prepareToSleep(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
     if (idle != null) {
       proposeSleep(host, idle, services.clock().nowMs());
     }
@@ -168,8 +169,12 @@ public final class SleepingRuns implements SleepScheduler {
    */
   private record IdleState(long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
 
-  /** Returns a run's wait state, or null unless all its threads are waiting and no timer is due too soon. */
-  private @Nullable IdleState idleState(RunHost host, long minSleepMs) {
+  /**
+   * Sends the deferred permit requests of a waiting run, and returns its wait state.
+   *
+   * @return null unless all its threads are waiting and no timer is due too soon.
+   */
+  private @Nullable IdleState prepareToSleep(RunHost host, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
       if (host.residency().hasEvictedTasks()) {
         return null;
@@ -197,8 +202,13 @@ public final class SleepingRuns implements SleepScheduler {
             return null;
           }
           EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
-          if (awaited != null && !awaited.prepareToSuspend(awaitedPermits)) {
-            return null;
+          if (awaited != null) {
+            awaited.prepareToSuspend();
+            OptionalLong pending = awaited.pendingNumber();
+            if (pending.isEmpty()) {
+              return null;
+            }
+            awaitedPermits.add(pending.getAsLong());
           }
           untilMs = Math.min(untilMs, branch.idleUntilMs());
           idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());

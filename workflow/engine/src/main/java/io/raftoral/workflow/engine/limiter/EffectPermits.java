@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.limiter;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
@@ -22,10 +23,12 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -79,24 +82,29 @@ public final class EffectPermits implements LingerBuffer.Sender {
   /** Events from the entries that are being applied. Apply thread only. */
   private final List<Applied> pendingEvents = new ArrayList<>();
 
-  // Guarded by the lock. Volatile fields are also read without it.
-
-  /** Pending and granted requests, by number. */
+  /** All requests that are neither new nor closed, by number. */
+  @GuardedBy("lock")
   private final Map<Long, PermitRequest> requests = new LinkedHashMap<>();
 
   /** The same requests by the effect's location in its run, until the body has returned. */
+  @GuardedBy("lock")
   private final Map<EffectLocation, PermitRequest> requestsByLocation = new HashMap<>();
 
   /** Requests whose runs are about to be rebuilt, by run number. */
+  @GuardedBy("lock")
   private final Map<Long, List<PermitRequest>> detachedByRun = new HashMap<>();
 
   /** The numbers of granted permits that may not be used until another heartbeat has been applied. */
+  @GuardedBy("lock")
   private final List<Long> unconfirmed = new ArrayList<>();
 
+  @GuardedBy("lock")
   private final PermitCache cache;
 
+  @GuardedBy("lock")
   private boolean sweepScheduled;
 
+  @GuardedBy("lock")
   private long lastRequestNumber;
 
   /** How long this process may go without a heartbeat before it loses its first permit. */
@@ -106,8 +114,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
   private volatile long lastHeartbeatMs;
 
   /** The timer for the next heartbeat; null if none is scheduled. */
+  @GuardedBy("lock")
   private EngineRuntime.@Nullable Cancellable heartbeatTimer;
 
+  @GuardedBy("lock")
   private boolean shuttingDown;
   private volatile boolean stopped;
 
@@ -126,14 +136,20 @@ public final class EffectPermits implements LingerBuffer.Sender {
   /** The location of an effect in its run. */
   private record EffectLocation(long run, BranchPath branch, long position) {}
 
-  /** Which replicated request, if any, stands for a waiting effect: see {@link WaitingEffects}. */
-  private enum RequestKind {
-    NONE,
-    INHERITED,
-    OWN
+  /** How a request is tied to the thread of its run. This is independent of its {@link RequestState}. */
+  private enum Attachment {
+    /** A thread waits for the permit and can use a cached one immediately. */
+    ATTACHED,
+    /** The run may be suspended until the group grants the permit, so the request gets no cached permit. */
+    SUSPENDABLE,
+    /** The thread was discarded, and the request is in {@link #detachedByRun} until the rebuilt run resumes it. */
+    DETACHED
   }
 
-  /** An effect's request for a permit, and the permit once it is granted. */
+  /**
+   * An effect's request for a permit, and the permit once it is granted: see {@link RequestState}. It is modified only
+   * under the lock of {@link EffectPermits}.
+   */
   public final class PermitRequest {
     private final QueueEntry entry;
     private final int ownerSlot;
@@ -141,21 +157,12 @@ public final class EffectPermits implements LingerBuffer.Sender {
     private final String effect;
     private final EffectLocation location;
     private volatile Runnable wake;
+    private volatile RequestState state = RequestState.NEW;
+    private Attachment attachment = Attachment.ATTACHED;
     private long number;
     private boolean rejectionLogged;
 
-    /** Whether the queue rejected the request, which will be retried. */
-    private boolean rejected;
-
-    private RequestKind requestKind = RequestKind.NONE;
-
-    /** Whether the run may be suspended until the group grants the permit. If so, it gets no cached permit. */
-    private boolean maySleep;
-
-    private volatile boolean started;
-    private volatile boolean granted;
-
-    /** The permit is usable after a heartbeat at or after this time. Written before {@link #markGranted}. */
+    /** The permit is usable after a heartbeat at or after this time. Written before the state. */
     private volatile long minHeartbeatMs;
 
     private PermitRequest(QueueEntry entry, RunInfo run, String effect, EffectLocation location, Runnable wake) {
@@ -167,15 +174,32 @@ public final class EffectPermits implements LingerBuffer.Sender {
       this.wake = wake;
     }
 
-    /** Returns whether the permit is granted and usable. */
-    public boolean isGranted() {
-      // Read the heartbeat first: a lost permit is marked as not granted before the next heartbeat is recorded.
-      long heard = lastHeartbeatMs;
-      return granted && heard >= minHeartbeatMs;
+    private void transitionTo(RequestState next) {
+      if (!state.canBecome(next)) {
+        throw new IllegalStateException(
+            "the permit request of effect " + effect + " in run " + run.run() + " cannot go from " + state + " to " + next);
+      }
+      state = next;
+    }
+
+    /** Continues where the request of an earlier incarnation stands, and closes that one. */
+    private void resume(PermitRequest earlier) {
+      number = earlier.number;
+      minHeartbeatMs = earlier.minHeartbeatMs;
+      attachment = earlier.attachment;
+      state = earlier.state;
+      earlier.transitionTo(RequestState.CLOSED);
     }
 
     public String queue() {
       return entry.queue();
+    }
+
+    /** Returns whether the permit is granted and usable. */
+    public boolean isGranted() {
+      // Read the heartbeat first: a lost permit is marked as not granted before the next heartbeat is recorded.
+      long heartbeatMs = lastHeartbeatMs;
+      return state.holdsPermit() && heartbeatMs >= minHeartbeatMs;
     }
 
     /**
@@ -186,41 +210,64 @@ public final class EffectPermits implements LingerBuffer.Sender {
       return hasRecentHeartbeat() && isGranted();
     }
 
-    /**
-     * Prepares the request for the suspension of its run. If it is still pending, adds its number to {@code numbers}
-     * and returns true; the run may then sleep until the permit is granted.
-     */
-    public boolean prepareToSuspend(List<Long> numbers) {
-      try (ShortLock _ = lock.hold()) {
-        if (isDeferred()) {
-          replaceRequest(this);
-        }
-        maySleep = true;
-        return !granted && !rejected && numbers.add(number);
+    /** Returns the number of the request if it awaits the group's response, which would wake a sleeping run. */
+    public OptionalLong pendingNumber() {
+      lock.lock();
+      try {
+        return state.awaitsResponse() ? OptionalLong.of(number) : OptionalLong.empty();
+      } finally {
+        lock.unlock();
       }
     }
 
-    private boolean isDeferred() {
-      return !granted && requestKind == RequestKind.NONE;
+    /** Makes the request independent of the run's thread: sends it if it was deferred, and forgoes cached permits. */
+    public void prepareToSuspend() {
+      lock.lock();
+      try {
+        if (state == RequestState.DEFERRED) {
+          replaceRequest(this);
+        }
+        markSuspendable();
+      } finally {
+        lock.unlock();
+      }
     }
 
+    private void markSuspendable() {
+      if (attachment == Attachment.ATTACHED) {
+        attachment = Attachment.SUSPENDABLE;
+      }
+    }
+
+    /** Records that the body starts. From now on, a revoked permit is not requested again. */
     public void markStarted() {
-      started = true;
+      lock.lock();
+      try {
+        if (state.isBeforeStart()) {
+          transitionTo(RequestState.RUNNING);
+        }
+      } finally {
+        lock.unlock();
+      }
     }
 
     /** Detaches the request from a thread that is being discarded. The rebuilt run finds it again on this node. */
     public void detach() {
       // The request must not keep the discarded thread in memory.
       wake = () -> {};
-      boolean returns = willRunResumeHere();
-      try (ShortLock _ = lock.hold()) {
-        maySleep = true;
-        if (returns && requests.get(number) == this) {
+      boolean resumes = willRunResumeHere();
+      lock.lock();
+      try {
+        markSuspendable();
+        if (resumes && state != RequestState.CLOSED && attachment != Attachment.DETACHED) {
+          attachment = Attachment.DETACHED;
           detachedByRun.computeIfAbsent(run.run(), _ -> new ArrayList<>()).add(this);
-          if (granted) {
+          if (state.holdsPermit()) {
             scheduleDetachedRelease();
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
 
@@ -238,12 +285,14 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
 
     private void releaseIfDetached() {
-      try (ShortLock _ = lock.hold()) {
-        List<PermitRequest> ofRun = detachedByRun.get(run.run());
-        if (ofRun != null && ofRun.contains(this)) {
+      lock.lock();
+      try {
+        if (attachment == Attachment.DETACHED) {
           removeDetached(this);
           release();
         }
+      } finally {
+        lock.unlock();
       }
     }
 
@@ -260,64 +309,52 @@ public final class EffectPermits implements LingerBuffer.Sender {
     /** Passes the permit of a finished body to the next local effect, or caches or releases it. */
     public void passOnOrRelease() {
       PermitRequest next;
-      try (ShortLock _ = lock.hold()) {
-        if (!started || requests.get(number) != this) {
+      lock.lock();
+      try {
+        if (state != RequestState.RUNNING) {
           release();
           return;
         }
         requestsByLocation.remove(location, this);
         if (!cache.canPassOn(number)) {
-          releaseBatched();
+          releaseBatched(this);
           return;
         }
         next = requests.get(cache.firstWaiting(entry));
         if (next == null) {
+          transitionTo(RequestState.CACHED);
           cache.markIdle(number);
           return;
         }
-        if (next.maySleep || next.rejected) {
+        if (next.attachment != Attachment.ATTACHED || next.state == RequestState.REJECTED) {
           release();
           return;
         }
         requests.remove(next.number);
-        if (!next.isDeferred() && !cache.transferRequest(entry, next.number)) {
-          EffectPermits.this.release(next.number);
+        if (next.state != RequestState.DEFERRED && !cache.transferRequest(entry, next.number)) {
+          releaseNumber(next.number);
         }
         cache.passOn(number, next.run, next.effect);
-        next.takeOver(number);
+        assignCachedPermit(next, number);
+      } finally {
+        lock.unlock();
       }
       next.wake.run();
     }
 
-    /** Batches the release with the next outcome or permit request. */
-    private void releaseBatched() {
-      if (shuttingDown) {
-        release();
-        return;
-      }
-      requests.remove(number);
-      cache.remove(number);
-      pendingReleases.add(number);
-      lingerBuffer.add(EffectPermits.this);
-    }
-
-    /** Takes over a permit that another effect has used. */
-    private void takeOver(long passed) {
-      number = passed;
-      requests.put(passed, this);
-      minHeartbeatMs = Long.MIN_VALUE;
-      granted = true;
-    }
-
     /** Releases the permit or withdraws the request. Idempotent; ignores a {@linkplain #detach detached} request. */
     public void release() {
-      try (ShortLock _ = lock.hold()) {
-        if (!detachedByRun.getOrDefault(run.run(), List.of()).contains(this) && requests.remove(number, this)) {
-          requestsByLocation.remove(location, this);
-          if (!isDeferred()) {
-            EffectPermits.this.release(number);
+      lock.lock();
+      try {
+        if (attachment != Attachment.DETACHED && state != RequestState.CLOSED) {
+          boolean sent = state != RequestState.DEFERRED;
+          close(this);
+          if (sent) {
+            releaseNumber(number);
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
   }
@@ -331,38 +368,39 @@ public final class EffectPermits implements LingerBuffer.Sender {
    */
   public PermitRequest request(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, boolean claims, Runnable wake) {
     PermitRequest request = new PermitRequest(entry, run, effect, new EffectLocation(run.run(), branch, position), wake);
-    long question = PermitCache.NONE;
-    try (ShortLock _ = lock.hold()) {
-      PermitRequest sitting = requestsByLocation.put(request.location, request);
-      PermitRequest before = sitting == null || sitting.started ? null : sitting;
-      if (before != null) {
-        removeDetached(before);
+    long toSend = PermitCache.NONE;
+    lock.lock();
+    try {
+      PermitRequest previous = requestsByLocation.put(request.location, request);
+      PermitRequest earlier = previous != null && previous.state.isBeforeStart() ? previous : null;
+      if (earlier != null) {
+        removeDetached(earlier);
       }
-      if (before != null && !before.rejected && before.entry.equals(entry) && requests.replace(before.number, before, request)) {
-        request.number = before.number;
-        request.minHeartbeatMs = before.minHeartbeatMs;
-        request.granted = before.granted;
-        request.requestKind = before.requestKind;
-        request.maySleep = before.maySleep;
+      if (earlier != null && earlier.state != RequestState.REJECTED && earlier.entry.equals(entry)) {
+        request.resume(earlier);
+        requests.put(request.number, request);
       } else {
-        if (before != null) {
-          before.release();
+        if (earlier != null) {
+          earlier.release();
         }
         long spare = claims ? PermitCache.NONE : cache.tryAcquire(entry, request.run, effect);
         if (spare != PermitCache.NONE) {
-          request.takeOver(spare);
+          assignCachedPermit(request, spare);
         } else if (!claims && cache.shouldDefer(entry)) {
+          request.transitionTo(RequestState.DEFERRED);
           request.number = ++lastRequestNumber;
           requests.put(request.number, request);
           cache.defer(entry, request.number);
         } else {
-          question = registerRequest(request);
+          toSend = registerRequest(request);
         }
       }
+    } finally {
+      lock.unlock();
     }
     // Sent without the lock, because waking the driver may preempt this thread. If the request is withdrawn in the
     // meantime, the permit is released again when it is granted.
-    send(request, question);
+    send(request, toSend);
     return request;
   }
 
@@ -371,8 +409,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
     if (!entry.key().isEmpty()) {
       return false;
     }
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       return cache.isLikelyAvailable(entry);
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -394,27 +435,36 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   /** Releases unused permits and stops caching, because the process is shutting down. */
   public void beginShutdown() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       shuttingDown = true;
       cache.close();
       flushLingering();
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Releases the detached requests of a run that has ended. */
   public void onRunEnded(long run) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (!detachedByRun.isEmpty()) {
-        release(detachedByRun.remove(run));
+        List.copyOf(detachedByRun.getOrDefault(run, List.of())).forEach(PermitRequest::releaseIfDetached);
       }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Releases the detached requests of runs that have moved to other processes, which request their own permits. */
   public void onOwnershipChanged() {
     List<PermitRequest> all;
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       all = detachedByRun.values().stream().flatMap(List::stream).toList();
+    } finally {
+      lock.unlock();
     }
     for (PermitRequest request : all) {
       if (ownership.epoch(request.ownerSlot) == Ownership.PASSIVE) {
@@ -425,17 +475,49 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   // ------------------------------------------------------------------------------------------ with the lock
 
-  private void release(@Nullable List<PermitRequest> places) {
-    if (places != null) {
-      places.forEach(PermitRequest::release);
-    }
+  /** Closes and unregisters a request. Sends nothing. */
+  @GuardedBy("lock")
+  private void close(PermitRequest request) {
+    request.transitionTo(RequestState.CLOSED);
+    requests.remove(request.number, request);
+    requestsByLocation.remove(request.location, request);
+    removeDetached(request);
   }
 
-  /** Removes a request from the detached ones. */
+  /** Gives a request a permit that another effect has used, and closes that effect's request. */
+  @GuardedBy("lock")
+  private void assignCachedPermit(PermitRequest request, long number) {
+    request.number = number;
+    PermitRequest previous = requests.put(number, request);
+    if (previous != null) {
+      close(previous);
+    }
+    request.minHeartbeatMs = Long.MIN_VALUE;
+    request.transitionTo(RequestState.GRANTED);
+  }
+
+  /** Batches the release with the next outcome or permit request. */
+  @GuardedBy("lock")
+  private void releaseBatched(PermitRequest request) {
+    if (shuttingDown) {
+      request.release();
+      return;
+    }
+    close(request);
+    cache.remove(request.number);
+    pendingReleases.add(request.number);
+    lingerBuffer.add(this);
+  }
+
+  @GuardedBy("lock")
   private void removeDetached(PermitRequest request) {
-    List<PermitRequest> ofRun = detachedByRun.get(request.run.run());
-    if (ofRun != null && ofRun.remove(request) && ofRun.isEmpty()) {
-      detachedByRun.remove(request.run.run());
+    if (request.attachment == Attachment.DETACHED) {
+      request.attachment = Attachment.SUSPENDABLE;
+      List<PermitRequest> ofRun = Objects.requireNonNull(detachedByRun.get(request.run.run()));
+      ofRun.remove(request);
+      if (ofRun.isEmpty()) {
+        detachedByRun.remove(request.run.run());
+      }
     }
   }
 
@@ -443,18 +525,19 @@ public final class EffectPermits implements LingerBuffer.Sender {
     return clock.nowMs() - lastHeartbeatMs <= permitTimeoutMs / HEARTBEAT_AGE_DIVISOR;
   }
 
+  @GuardedBy("lock")
   private void sendNewRequest(PermitRequest request) {
     send(request, registerRequest(request));
   }
 
   /**
-   * Registers a request and returns the number to {@linkplain #send(Asked, long) send}, or {@link PermitCache#NONE} if
+   * Registers a request and returns the number to {@linkplain #send(PermitRequest, long) send}, or {@link PermitCache#NONE} if
    * the cluster does not support queues yet.
    */
+  @GuardedBy("lock")
   private long registerRequest(PermitRequest request) {
     request.number = ++lastRequestNumber;
-    request.rejected = false;
-    request.requestKind = RequestKind.OWN;
+    request.transitionTo(RequestState.REQUESTED);
     requests.put(request.number, request);
     if (capabilities.format() < Format.THIRD) {
       onRejected(request, "a member of the cluster runs a release that does not support queues");
@@ -467,7 +550,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   /** Marks a request as rejected and schedules a retry. */
   private void onRejected(PermitRequest request, String why) {
-    request.rejected = true;
+    request.transitionTo(RequestState.REJECTED);
     if (!request.rejectionLogged) {
       request.rejectionLogged = true;
       LOG.warn("effect {} of run {} waits for queue {}: {}", request.effect, request.run.run(), request.entry.queue(), why);
@@ -477,25 +560,31 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private void retryRejected(PermitRequest request, long number) {
-    try (ShortLock _ = lock.hold()) {
-      if (!stopped && !request.granted && request.number == number && requests.remove(number, request)) {
+    lock.lock();
+    try {
+      if (!stopped && request.state == RequestState.REJECTED && request.number == number) {
+        requests.remove(number);
         sendNewRequest(request);
       }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Replaces a request that the group may not know with a new one. The old request may still be in flight. */
+  @GuardedBy("lock")
   private void replaceRequest(PermitRequest request) {
-    if (!stopped && requests.remove(request.number, request)) {
-      if (!request.isDeferred()) {
-        release(request.number);
+    if (!stopped && request.state.isBeforeStart()) {
+      requests.remove(request.number);
+      if (request.state != RequestState.DEFERRED) {
+        releaseNumber(request.number);
       }
-      request.granted = false;
       sendNewRequest(request);
     }
   }
 
-  private void release(long number) {
+  @GuardedBy("lock")
+  private void releaseNumber(long number) {
     cache.remove(number);
     sendRelease(List.of(number));
   }
@@ -508,16 +597,16 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  private void send(PermitRequest request, long question) {
-    if (question == PermitCache.NONE) {
+  private void send(PermitRequest request, long number) {
+    if (number == PermitCache.NONE) {
       return;
     }
     List<Long> with = takePendingReleases();
     send(
-        new Command.RequestPermit(clock.nowMs(), self, question, request.entry, request.run, request.effect, with),
+        new Command.RequestPermit(clock.nowMs(), self, number, request.entry, request.run, request.effect, with),
         () -> {
           sendRelease(with);
-          ifRegistered(question, () -> send(request, question));
+          ifRegistered(number, () -> send(request, number));
         });
   }
 
@@ -526,10 +615,13 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private void ifRegistered(long number, Runnable action) {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (requests.containsKey(number)) {
         action.run();
       }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -555,6 +647,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   // --------------------------------------------------------------------------------------- periodic tasks
 
+  @GuardedBy("lock")
   private void scheduleHeartbeat() {
     if (heartbeatTimer == null) {
       heartbeatTimer = runtime.schedule(permitTimeoutMs / HEARTBEATS_PER_TIMEOUT, this::sendHeartbeat);
@@ -562,7 +655,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private void sendHeartbeat() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       heartbeatTimer = null;
       cache.prune();
       if (!requests.isEmpty() && !stopped) {
@@ -570,9 +664,12 @@ public final class EffectPermits implements LingerBuffer.Sender {
         send(new Command.RenewPermits(clock.nowMs(), self), () -> {});
         scheduleHeartbeat();
       }
+    } finally {
+      lock.unlock();
     }
   }
 
+  @GuardedBy("lock")
   private void scheduleSweep() {
     if (!sweepScheduled && !stopped && cache.needsSweep()) {
       sweepScheduled = true;
@@ -581,18 +678,22 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private void sweep() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       sweepScheduled = false;
       cache.sweep();
       scheduleSweep();
+    } finally {
+      lock.unlock();
     }
   }
 
+  @SuppressWarnings("GuardedBy") // The cache is guarded by the lock, so it calls back with the lock held.
   private final class CacheCallbacks implements PermitCache.Callbacks {
     @Override
     public boolean isWaiting(long number) {
       PermitRequest request = requests.get(number);
-      return request != null && !request.granted;
+      return request != null && request.state.isWaiting();
     }
 
     @Override
@@ -601,17 +702,17 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
 
     @Override
-    public void reportInheritor(long question) {
-      PermitRequest request = Objects.requireNonNull(requests.get(question));
-      reportHolder(question, request.run, request.effect, 0);
+    public void reportInheritor(long number) {
+      PermitRequest request = Objects.requireNonNull(requests.get(number));
+      reportHolder(number, request.run, request.effect, 0);
     }
 
     @Override
-    public void inheritRequest(long heir, long question) {
+    public void inheritRequest(long heir, long number) {
       PermitRequest request = Objects.requireNonNull(requests.remove(heir));
-      request.number = question;
-      request.requestKind = RequestKind.INHERITED;
-      requests.put(question, request);
+      request.number = number;
+      request.transitionTo(RequestState.INHERITED);
+      requests.put(number, request);
     }
 
     @Override
@@ -621,8 +722,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
     @Override
     public void releaseIdle(long number) {
-      requests.remove(number);
-      release(number);
+      PermitRequest idle = requests.get(number);
+      if (idle != null) {
+        close(idle);
+      }
+      releaseNumber(number);
     }
   }
 
@@ -653,17 +757,18 @@ public final class EffectPermits implements LingerBuffer.Sender {
     if (!kept.holder().equals(self)) {
       return;
     }
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       for (long number : kept.numbers()) {
         PermitRequest request = requests.get(number);
         if (request != null && stillLoaded) {
           replaceRequest(request);
         } else if (request != null) {
-          requests.remove(number);
-          requestsByLocation.remove(request.location, request);
-          removeDetached(request);
+          close(request);
         }
       }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -676,10 +781,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
       return;
     }
     List<PermitRequest> woken = new ArrayList<>(pendingEvents.size());
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       for (Applied event : pendingEvents) {
         switch (event) {
-          case Applied.PermitDecision answer -> onResponse(answer, woken);
+          case Applied.PermitDecision decision -> onResponse(decision, woken);
           case Applied.HolderHeartbeat seen -> onHeartbeatApplied(seen, woken);
           case Applied.PermitsRevoked lost -> onPermitsLost(lost, woken);
           // Contention for the queue's permits has changed.
@@ -687,38 +793,46 @@ public final class EffectPermits implements LingerBuffer.Sender {
           default -> throw new IllegalStateException(event + " is not a permit event");
         }
       }
+    } finally {
+      lock.unlock();
     }
     pendingEvents.clear();
     woken.forEach(request -> request.wake.run());
   }
 
-  private void onResponse(Applied.PermitDecision answer, List<PermitRequest> woken) {
-    PermitRequest request = requests.get(answer.number());
-    if (request == null && answer.granted()) {
-      release(answer.number());
+  @GuardedBy("lock")
+  private void onResponse(Applied.PermitDecision decision, List<PermitRequest> woken) {
+    PermitRequest request = requests.get(decision.number());
+    if (request == null && decision.granted()) {
+      releaseNumber(decision.number());
     }
-    if (request != null && !answer.granted() && !request.granted) {
+    if (request != null && !decision.granted() && request.state.isWaiting()) {
       onRejected(request, "the queue does not exist, is full or is draining");
     }
-    if (request == null || !answer.granted()) {
+    if (request == null || !decision.granted()) {
       return;
     }
-    markGranted(request, answer, woken);
+    boolean inherited = request.state == RequestState.INHERITED;
+    markGranted(request, decision, woken);
     if (request.entry.key().isEmpty()) {
-      cache.onGranted(request.entry, request.number, answer.reuse());
+      cache.onGranted(request.entry, request.number, decision.reuse());
       scheduleSweep();
     }
-    if (request.requestKind == RequestKind.INHERITED) {
+    if (inherited) {
       cache.onGrantedToInheritor(request.number, request.run, request.effect);
     }
-    if (request.maySleep && detachedByRun.getOrDefault(request.run.run(), List.of()).contains(request)) {
+    if (request.attachment == Attachment.DETACHED) {
       request.scheduleDetachedRelease();
     }
   }
 
-  private void markGranted(PermitRequest request, Applied.PermitDecision answer, List<PermitRequest> woken) {
-    request.minHeartbeatMs = answer.requiredHeartbeatMs();
-    request.granted = true;
+  @GuardedBy("lock")
+  private void markGranted(PermitRequest request, Applied.PermitDecision decision, List<PermitRequest> woken) {
+    request.minHeartbeatMs = decision.requiredHeartbeatMs();
+    // The response to a command that was sent twice finds the permit granted already.
+    if (request.state.isWaiting()) {
+      request.transitionTo(RequestState.GRANTED);
+    }
     if (request.isGranted()) {
       woken.add(request);
     } else {
@@ -731,14 +845,18 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   /** Sends a heartbeat immediately if granted permits are waiting for one. */
   private void sendConfirmingHeartbeat() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (!unconfirmed.isEmpty()) {
         send(new Command.RenewPermits(clock.nowMs(), self), this::sendConfirmingHeartbeat);
       }
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Handles an applied heartbeat of this process. */
+  @GuardedBy("lock")
   private void onHeartbeatApplied(Applied.HolderHeartbeat seen, List<PermitRequest> woken) {
     if (seen.timeoutMs() == Long.MAX_VALUE) {
       return;
@@ -749,7 +867,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     boolean sooner = seen.timeoutMs() < permitTimeoutMs;
     permitTimeoutMs = seen.timeoutMs();
     if (!before) {
-      requests.values().stream().filter(request -> request.granted && !request.started).forEach(woken::add);
+      requests.values().stream().filter(request -> request.state == RequestState.GRANTED).forEach(woken::add);
     }
     if (sooner && heartbeatTimer != null) {
       heartbeatTimer.cancel();
@@ -759,20 +877,26 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /** Collects the unconfirmed permits that have become usable. */
+  @GuardedBy("lock")
   private void collectConfirmed(List<PermitRequest> woken) {
-    unconfirmed.removeIf(
-        number -> {
-          PermitRequest request = requests.get(number);
-          return request == null || request.isGranted() && woken.add(request);
-        });
+    for (Iterator<Long> numbers = unconfirmed.iterator(); numbers.hasNext(); ) {
+      PermitRequest request = requests.get(numbers.next());
+      if (request == null) {
+        numbers.remove();
+      } else if (request.isGranted()) {
+        numbers.remove();
+        woken.add(request);
+      }
+    }
   }
 
   /** Handles revoked permits and queue positions. Waiting effects request again; running effects continue. */
+  @GuardedBy("lock")
   private void onPermitsLost(Applied.PermitsRevoked lost, List<PermitRequest> woken) {
     cache.evictAll();
     for (long number : lost.numbers().isEmpty() ? List.copyOf(requests.keySet()) : lost.numbers()) {
       PermitRequest request = requests.get(number);
-      if (request != null && !request.started) {
+      if (request != null) {
         replaceRequest(request);
       }
     }
@@ -787,39 +911,55 @@ public final class EffectPermits implements LingerBuffer.Sender {
    */
   public void reconcileWithState() {
     Map<Long, Applied.PermitDecision> known = reader.permitsRequestedBy(self);
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       cache.evictAll();
-      known.keySet().forEach(number -> lastRequestNumber = Math.max(lastRequestNumber, number));
-      known.keySet().stream().filter(number -> !requests.containsKey(number)).toList().forEach(this::release);
+      for (long number : known.keySet()) {
+        lastRequestNumber = Math.max(lastRequestNumber, number);
+        if (!requests.containsKey(number)) {
+          releaseNumber(number);
+        }
+      }
       // A granted permit may have been lost since. A request in flight may still be granted, and is then released.
-      requests.values().stream().filter(request -> !request.started && !matchesState(request, known.get(request.number))).toList().forEach(this::replaceRequest);
+      for (PermitRequest request : List.copyOf(requests.values())) {
+        if (!matchesState(request, known.get(request.number))) {
+          replaceRequest(request);
+        }
+      }
+    } finally {
+      lock.unlock();
     }
     // The order matters. Earlier, the heartbeat would let an effect start with a lost permit. Later, a new permit
     // could be used although it has a shorter timeout than the previous ones.
     reader.permitHolders().forEach(seen -> enqueueEvent(seen.holder(), seen));
     processEvents();
     List<PermitRequest> given = new ArrayList<>();
-    try (ShortLock _ = lock.hold()) {
-      known.forEach(
-          (number, answer) -> {
-            PermitRequest request = requests.get(number);
-            if (request != null && answer.granted() && !request.granted) {
-              markGranted(request, answer, given);
-            }
-          });
+    lock.lock();
+    try {
+      for (Applied.PermitDecision decision : known.values()) {
+        PermitRequest request = requests.get(decision.number());
+        if (request != null && decision.granted() && request.state.isWaiting()) {
+          markGranted(request, decision, given);
+        }
+      }
+    } finally {
+      lock.unlock();
     }
     given.forEach(request -> request.wake.run());
   }
 
   /** Returns whether the replicated state matches the request, or has granted it since. */
   private static boolean matchesState(PermitRequest request, Applied.@Nullable PermitDecision known) {
-    return known != null && (!request.granted || known.granted());
+    return known != null && (request.state.isWaiting() || known.granted());
   }
 
   /** Stops sending commands. */
   public void stop() {
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       stopped = true;
+    } finally {
+      lock.unlock();
     }
   }
 }
