@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,9 @@ final class BackupServer implements AutoCloseable {
 
   /** The open views by name. A name consists of this node's ID and a random number. */
   private final Map<String, OpenView> views = new ConcurrentHashMap<>();
+
+  /** One permit is held for each view, from before it is opened until it is closed. */
+  private final Semaphore capacity = new Semaphore(MAX_OPEN_VIEWS);
 
   private volatile boolean closed;
 
@@ -80,19 +84,17 @@ final class BackupServer implements AutoCloseable {
 
   /** Opens a view and returns its first part. Reads the disk. */
   Answer openBackup() {
-    if (views.size() >= MAX_OPEN_VIEWS) {
-      // A fully read view is kept only in case the client retries its last part, so it can be released now.
-      views.forEach((name, held) -> release(held.fullyRead ? name : ""));
-    }
-    if (views.size() >= MAX_OPEN_VIEWS) {
-      throw new RefusedException(
-          RefusedException.Code.OVERLOADED,
-          members.self().name() + " is serving " + MAX_OPEN_VIEWS + " backups already: try again when one has finished");
-    }
+    reserveCapacity();
     long random = ThreadLocalRandom.current().nextLong();
     String id = HexFormat.of().toHexDigits(random);
     String name = members.self().id() + "/" + id;
-    OpenView held = new OpenView(replica.openSnapshotView());
+    OpenView held;
+    try {
+      held = new OpenView(replica.openSnapshotView());
+    } catch (RuntimeException | Error e) {
+      capacity.release();
+      throw e;
+    }
     views.put(name, held);
     if (closed) {
       release(name);
@@ -112,6 +114,24 @@ final class BackupServer implements AutoCloseable {
                 Math.max(applied.term(), replica.role().term()),
                 0));
     return readPart(name, header, EMPTY);
+  }
+
+  private void reserveCapacity() {
+    if (capacity.tryAcquire()) {
+      return;
+    }
+    // A fully read view is kept only in case the client retries its last part, so it can be released now.
+    views.forEach(
+        (name, held) -> {
+          if (held.fullyRead) {
+            release(name);
+          }
+        });
+    if (!capacity.tryAcquire()) {
+      throw new RefusedException(
+          RefusedException.Code.OVERLOADED,
+          members.self().name() + " is serving " + MAX_OPEN_VIEWS + " backups already: try again when one has finished");
+    }
   }
 
   /** Returns a part of an open view. Reads the disk. */
@@ -171,7 +191,11 @@ final class BackupServer implements AutoCloseable {
   private void release(String name) {
     OpenView held = views.remove(name);
     if (held != null) {
-      held.close();
+      try {
+        held.close();
+      } finally {
+        capacity.release();
+      }
     }
   }
 

@@ -38,6 +38,7 @@ final class FakeReplica implements Replica {
   volatile Supplier<CompletableFuture<Answer>> onStart = () -> CompletableFuture.completedFuture(new Answer.Started(1));
   volatile Supplier<CompletableFuture<@Nullable Void>> onBarrier = () -> CompletableFuture.completedFuture(null);
   volatile Supplier<CompletableFuture<NodeStatus>> onStatus = CompletableFuture::new;
+  volatile Supplier<SnapshotView> onOpenView = () -> new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
   volatile Supplier<StateImage.Digest> onDigest = () -> new StateImage.Digest(1, "d");
 
   /** The answer to updates, as far as this replica knows. */
@@ -146,7 +147,7 @@ final class FakeReplica implements Replica {
 
   @Override
   public SnapshotView openSnapshotView() {
-    return new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
+    return onOpenView.get();
   }
 
   @Override
