@@ -63,6 +63,7 @@ class Task:
         self._lease = execution["leaseMs"] / 1000
         self._renewed_at = requested_at
         self._stopped = False
+        self._heartbeat_failing = False
         self._reported = None  # The latest progress, encoded
         self._delivered = None
 
@@ -267,8 +268,11 @@ class Worker:
             task._stopped = True
             return False
         except Unavailable as error:
-            log.warning("A heartbeat of task %s of %s failed: %s", task.name, task.workflow, error)
+            if not task._heartbeat_failing:
+                log.warning("Heartbeats of task %s of %s are failing: %s", task.name, task.workflow, error)
+            task._heartbeat_failing = True
             return False
+        task._heartbeat_failing = False
         task._renewed_at = sent_at
         task._delivered = reported
         return True

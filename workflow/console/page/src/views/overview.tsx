@@ -241,7 +241,7 @@ function Rates(): JSX.Element {
   return (
     <section class="rates" aria-label="Throughput">
       {chart('Started', 'started', hour.starts)}
-      {chart('Ended', 'ended', hour.ends)}
+      {chart('Finished', 'ended', hour.ends)}
       {chart('Failed', 'failed', hour.failures)}
       {chart('Side effects', 'effects', hour.effects)}
     </section>
@@ -312,7 +312,7 @@ function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX
             {clock === null || clock === undefined
               ? '–'
               : Math.abs(clock) < 20
-                ? 'right'
+                ? 'none'
                 : duration(Math.abs(clock)) + (clock > 0 ? ' ahead' : ' behind')}
           </td>
           <td class={'right' + (disk !== null && disk !== undefined && disk < LITTLE_DISK ? ' bad-text' : '')}>

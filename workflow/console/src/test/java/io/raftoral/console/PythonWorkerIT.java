@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.transport.testing.TestAuthority;
+import io.raftoral.transport.tls.TlsFiles;
 import io.raftoral.workflow.ConsoleOptions;
+import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
@@ -13,6 +16,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,10 +104,15 @@ class PythonWorkerIT {
   }
 
   private PythonProcess startWorker(String token) throws IOException {
+    return startWorker(token, Map.of());
+  }
+
+  private PythonProcess startWorker(String token, Map<String, String> environment) throws IOException {
     Path output = directory.resolve("worker-" + processes.size() + ".log");
     ProcessBuilder builder =
         new ProcessBuilder("python3", "-B", SCRIPT.toString()).redirectErrorStream(true).redirectOutput(output.toFile());
     builder.environment().putAll(Map.of("RAFTORAL_CONSOLES", String.join(",", consoles), "RAFTORAL_TOKEN", token, "RAFTORAL_LEASE_SECONDS", "3"));
+    builder.environment().putAll(environment);
     processes.add(builder.start());
     return new PythonProcess(processes.getLast(), output);
   }
@@ -140,6 +149,20 @@ class PythonWorkerIT {
     PythonProcess successor = startWorker(TOKEN);
     assertThat(next.result()).isEqualTo(3);
     assertThat(successor.log()).contains("Counting next from page 0, attempt 1");
+  }
+
+  @Test
+  void aWorkerUsesTlsOnlyWithAConsoleThatItTrusts() throws Exception {
+    TlsFiles files = new TestAuthority(directory).issueServer("console");
+    ConsoleOptions options =
+        ConsoleOptions.on("127.0.0.1:0", new Tls(files.authority(), files.certificate(), files.key()))
+            .withTokens(directory.resolve("tokens"));
+    try (ConsoleProvider.Console console = new ConsoleStarter().open(options, client(), new ConsoleProvider.Home("test", null))) {
+      consoles = List.of(console.url());
+      startWorker(TOKEN).awaitLog("CERTIFICATE_VERIFY_FAILED");
+      startWorker(TOKEN, Map.of("RAFTORAL_CA_FILE", files.authority().toString()));
+      assertThat(client().start(COUNT, "secure", 2).result()).isEqualTo(6);
+    }
   }
 
   @Test
