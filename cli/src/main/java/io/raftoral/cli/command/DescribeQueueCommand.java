@@ -6,7 +6,10 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.Durations;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,8 +37,10 @@ final class DescribeQueueCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     QueueDescription queue;
+    Map<String, String> blocked;
     try (RaftoralClient cluster = client.connect()) {
       queue = cluster.queues().describe(name);
+      blocked = blockedHolders(cluster, queue);
     }
     if (client.json()) {
       ObjectNode json = QueueRows.json(queue);
@@ -47,7 +52,8 @@ final class DescribeQueueCommand implements Callable<Integer> {
             .put("run", place.run())
             .put("effect", place.effect())
             .put("key", place.key())
-            .put("since", place.since().toString());
+            .put("since", place.since().toString())
+            .put("blocked", blocked.get(place.workflowId()));
       }
       ArrayNode waits = json.putArray("waits");
       for (QueueWait wait : queue.waits()) {
@@ -62,12 +68,31 @@ final class DescribeQueueCommand implements Callable<Integer> {
       }
       screen.line(Json.text(json));
     } else {
-      print(queue);
+      print(queue, blocked);
     }
     return ExitCode.OK;
   }
 
-  private void print(QueueDescription queue) {
+  /** Returns the problems of the listed permit holders, by workflow ID. Their owners describe them. */
+  private static Map<String, String> blockedHolders(RaftoralClient cluster, QueueDescription queue) {
+    Map<String, String> problems = new TreeMap<>();
+    for (String id : queue.places().stream().map(QueuePlace::workflowId).filter(id -> !id.isEmpty()).distinct().toList()) {
+      try {
+        String problem = cluster.describe(id).problem();
+        if (problem != null) {
+          problems.put(id, problem);
+        }
+      } catch (RefusedException refused) {
+        // The run may have finished and been deleted since the queue was described.
+        if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
+          throw refused;
+        }
+      }
+    }
+    return problems;
+  }
+
+  private void print(QueueDescription queue, Map<String, String> blocked) {
     Facts facts = new Facts();
     facts.add("queue", queue.name());
     facts.add("lets run", QueueRows.limits(queue.limits()));
@@ -94,10 +119,15 @@ final class DescribeQueueCommand implements Callable<Integer> {
     facts.add("begun", queue.begun() + ", " + QueueRows.rate(queue) + " a second in the last " + Durations.text(QueueDescription.RATE_WINDOW));
     facts.add("running", String.valueOf(queue.running()));
     for (QueuePlace place : queue.places()) {
-      facts.add("", who(place.effect(), place.workflowId(), place.key()) + ", since " + Times.seconds(place.since()));
+      facts.add("", who(place.effect(), place.workflowId(), place.key()) + ", since " + Times.seconds(place.since())
+          + (blocked.containsKey(place.workflowId()) ? ", BLOCKED" : ""));
     }
     if (queue.running() > queue.places().size()) {
       facts.add("", "… and " + (queue.running() - queue.places().size()) + " more");
+    }
+    if (!blocked.isEmpty()) {
+      facts.add("blocked", blocked.size() + " of the listed runs; they keep their permits until they continue or are terminated");
+      facts.add("", "raftoral workflow replicas ID shows the cause");
     }
     facts.print(screen);
   }

@@ -69,11 +69,16 @@ abstract class EndCommand implements Callable<Integer> {
   public Integer call() {
     String requestId = run.requestId();
     String what;
+    BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
       what = end(run.of(cluster), id, reason, requestId);
+      blocked = this instanceof Cancel ? BlockedNotice.of(cluster, id) : new BlockedNotice(id, null);
     }
     screen.line(
-        client.json() ? Json.text(Json.object().put("workflow", id).put("accepted", true)) : id + " " + what);
+        client.json() ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true))) : id + " " + what);
+    if (!client.json()) {
+      blocked.print(screen, "The cancellation is recorded, but takes effect only when the run's code can execute.");
+    }
     return ExitCode.OK;
   }
 }

@@ -101,6 +101,13 @@ abstract class ReplicasCommand implements Callable<Integer> {
         problem.stack().forEach(frame -> screen.line("    at " + frame));
       }
     }
+    BlockedNotice.of(id, replicas).printRemedies(screen, consequence());
+  }
+
+  private String consequence() {
+    return this instanceof Retry
+        ? "The run remains blocked: a retry replays it with the same code."
+        : this instanceof Skip ? "The run remains blocked: its owner cannot skip it." : "The run is blocked on its owner.";
   }
 
   private static String state(RunReplica replica) {

@@ -51,15 +51,20 @@ final class RestartCommand implements Callable<Integer> {
   public Integer call() {
     String requestId = run.requestId();
     long position;
+    BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
       position = givenPosition == null ? run.restartPoint(cluster, id) : givenPosition;
       LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
       run.of(cluster).restart(id, position, later, requestId);
+      blocked = BlockedNotice.of(cluster, id);
     }
     screen.line(
         client.json()
-            ? Json.text(Json.object().put("workflow", id).put("position", position).put("accepted", true))
+            ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("position", position).put("accepted", true)))
             : id + (position == 0 ? " begins anew" : " goes on after position " + position));
+    if (!client.json()) {
+      blocked.print(screen, "The restart has not unblocked the run.");
+    }
     return ExitCode.OK;
   }
 }

@@ -38,20 +38,21 @@ class LanguageTest {
           ReplicatedList.class, ReplicatedMap.class, ChildWorkflow.class, Completion.class, Saga.class);
 
   /** Those that call the API on behalf of programs. */
-  private static final List<Class<?>> SPEAKERS = List.of(ProgramRun.class, CompletionWorkload.class, RandomWorkflows.class, EffectLedger.class);
+  private static final List<Class<?>> SPEAKERS = List.of(TaskProgram.class, ProgramRun.class, CompletionWorkload.class, RandomWorkflows.class, EffectLedger.class);
 
   /** What programs do not do, and why not. */
   private static final Map<String, String> LEFT_OUT =
-      Map.of(
-          "WorkflowContext.onUpdate/4", "its default calls the one with a validator",
-          "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then",
-          "Effect.name/0", "what was asked for",
-          "Effect.withPlatformThread/0", "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest",
-          "EffectContext.counts/0", "of no influence on the run: EffectCountsTest shows what becomes of them",
-          "ReplicatedVar.name/0", "what was asked for",
-          "ReplicatedVar.get/0", "the program remembers what it has assigned",
-          "ReplicatedList", "one kind of change stands for all: each assigns the whole list",
-          "ReplicatedMap", "likewise");
+      Map.ofEntries(
+          Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
+          Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then"),
+          Map.entry("Effect.name/0", "what was asked for"),
+          Map.entry("Effect.withPlatformThread/0", "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest"),
+          Map.entry("EffectContext.counts/0", "of no influence on the run: EffectCountsTest shows what becomes of them"),
+          Map.entry("ReplicatedVar.name/0", "what was asked for"),
+          Map.entry("ReplicatedVar.get/0", "the program remembers what it has assigned"),
+          Map.entry("ReplicatedList", "one kind of change stands for all: each assigns the whole list"),
+          Map.entry("ReplicatedMap", "likewise"),
+          Map.entry("WorkflowContext.nextEffectIs/1", "needs journals of two builds: see UnmarkedStepTest"));
 
   private static String name(String type, String method, int parameters) {
     return type.substring(type.lastIndexOf('/') + 1).replaceAll(".*\\.", "") + "." + method + "/" + parameters;

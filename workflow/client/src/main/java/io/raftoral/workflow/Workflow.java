@@ -461,6 +461,11 @@ public final class Workflow {
     return context().changed(changeId);
   }
 
+  /** Returns whether the next recorded side effect has the given name; see {@link WorkflowContext#nextEffectIs}. */
+  public static boolean nextEffectIs(String name) {
+    return context().nextEffectIs(name);
+  }
+
   /**
    * Returns a random number generator that produces the same sequence on every replica; see
    * {@link WorkflowContext#random}.

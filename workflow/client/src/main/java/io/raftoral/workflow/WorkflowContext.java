@@ -363,6 +363,25 @@ public interface WorkflowContext {
     return version(changeId, 1) > 0;
   }
 
+  /**
+   * Returns whether the next side effect in this branch's journal has the given name. It repairs a step that was
+   * deployed without {@link #changed}, so that some open runs have recorded it and others have not:
+   *
+   * <pre>{@code
+   * if (!context.nextEffectIs("charge")) {
+   *   screen();
+   * }
+   * charge();
+   * }</pre>
+   *
+   * <p>The call records nothing. It returns false if no later side effect is recorded, so the code for that case must
+   * begin with a side effect of another name. An at-most-once side effect that was started at this point, and has no
+   * outcome yet, counts as the named one.
+   */
+  default boolean nextEffectIs(String name) {
+    throw new UnsupportedOperationException("this context has no journal");
+  }
+
   // ---------------------------------------------------------------------------------------- determinism
 
   /** Returns the cluster time at which the run's owner reached this call. The value never decreases within a run. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param runsOn the nodes that must be able to run this type: {@link #EVERY_NODE}, {@link #SOME_NODES} or a node
  *     {@linkplain NodeBuilder#label label}
  * @param searchable the search attributes of this type's runs; see {@link #withSearchable}
+ * @param suspendOn the exceptions that block a run instead of failing it; see {@link #withSuspendOn}
  */
 public record WorkflowType<I, O extends @Nullable Object>(
     String name,
@@ -36,7 +37,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
     Type inputType,
     Type resultType,
     String runsOn,
-    List<String> searchable) {
+    List<String> searchable,
+    List<Class<? extends Throwable>> suspendOn) {
   /**
    * The {@code runsOn} value that starts runs only if the type is registered on every member, so that any member can
    * take over.
@@ -63,12 +65,29 @@ public record WorkflowType<I, O extends @Nullable Object>(
       Names.check("label", runsOn);
     }
     queries = Collections.unmodifiableSortedMap(new TreeMap<>(queries));
+    suspendOn = List.copyOf(suspendOn);
     searchable = List.copyOf(new LinkedHashSet<>(searchable));
     if (searchable.size() > MAX_SEARCHABLE || searchable.stream().anyMatch(String::isBlank)) {
       throw new ConfigurationException(
           "workflow type " + name + " can be searched by " + MAX_SEARCHABLE + " names at most, none of them empty, and not by "
               + searchable);
     }
+  }
+
+  /** Creates a type whose runs fail on every exception that leaves their code. */
+  public WorkflowType(
+      String name,
+      int version,
+      Class<I> inputClass,
+      Class<O> resultClass,
+      WorkflowCode<I, O> code,
+      Standby standby,
+      SortedMap<String, WorkflowQuery<?, ?>> queries,
+      Type inputType,
+      Type resultType,
+      String runsOn,
+      List<String> searchable) {
+    this(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, searchable, List.of());
   }
 
   /** Creates a type that must be registered on every node and has no search attributes. */
@@ -150,7 +169,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /** Returns a copy with the given standby mode. */
   public WorkflowType<I, O> withStandby(Standby changed) {
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, changed, queries, inputType, resultType, runsOn, searchable);
+    return new WorkflowType<>(name, version, inputClass, resultClass, code, changed, queries, inputType, resultType, runsOn, searchable, suspendOn);
   }
 
   /**
@@ -159,7 +178,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
    * {@link Owners#EVERY_NODE}; otherwise runs start only if every member is eligible.
    */
   public WorkflowType<I, O> withRunsOn(String label) {
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, label, searchable);
+    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, label, searchable, suspendOn);
   }
 
   /**
@@ -173,7 +192,21 @@ public record WorkflowType<I, O extends @Nullable Object>(
    */
   public WorkflowType<I, O> withSearchable(String... names) {
     return new WorkflowType<>(
-        name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, List.of(names));
+        name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, List.of(names), suspendOn);
+  }
+
+  /**
+   * Returns a copy whose runs wait for fixed code if their code throws one of these exceptions, or a subclass. When
+   * such an exception leaves a saga, a compensation, a branch, a signal handler or the workflow itself, the run is
+   * blocked before anything is compensated or recorded. A deployment or {@link RaftoralClient#retry} replays it.
+   *
+   * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first. Recorded failures of side
+   * effects, and every {@link RaftoralException}, fail the run as usual. The setting is not recorded, so it also
+   * applies to open runs.
+   */
+  public WorkflowType<I, O> withSuspendOn(List<Class<? extends Throwable>> exceptions) {
+    return new WorkflowType<>(
+        name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, searchable, exceptions);
   }
 
   /**
@@ -210,6 +243,6 @@ public record WorkflowType<I, O extends @Nullable Object>(
     if (more.put(query.name(), query) != null) {
       throw new ConfigurationException("workflow type " + name + " has a query " + query.name() + " already");
     }
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, more, inputType, resultType, runsOn, searchable);
+    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, more, inputType, resultType, runsOn, searchable, suspendOn);
   }
 }

@@ -95,7 +95,8 @@ final class WorkflowClass {
             TypeRef.<Object>of(returned.plainType()),
             code)
         .withRunsOn(annotation == null ? WorkflowType.EVERY_NODE : annotation.runsOn())
-        .withSearchable(annotation == null ? new String[0] : annotation.searchable());
+        .withSearchable(annotation == null ? new String[0] : annotation.searchable())
+        .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
   }
 
   /** A method by what its class file says of it. */

@@ -42,4 +42,11 @@ public @interface DistributedWorkflow {
    * {@link io.raftoral.workflow.WorkflowType#withSearchable}.
    */
   String[] searchable() default {};
+
+  /**
+   * The exceptions that indicate a bug in the workflow code, such as {@code NullPointerException}. They block the run
+   * until fixed code is deployed, instead of compensating and failing it. See
+   * {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
+   */
+  Class<? extends Throwable>[] suspendOn() default {};
 }

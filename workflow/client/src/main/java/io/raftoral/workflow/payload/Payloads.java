@@ -72,6 +72,7 @@ public final class Payloads {
   private final Map<Type, ObjectWriter> writers = new ConcurrentHashMap<>();
   private final Map<Type, ObjectWriter> stableWriters = new ConcurrentHashMap<>();
   private final Map<Type, ObjectReader> readers = new ConcurrentHashMap<>();
+  private final Map<Type, ObjectReader> strictReaders = new ConcurrentHashMap<>();
   private final Map<Type, Optional<String>> unreadable = new ConcurrentHashMap<>();
 
   private Payloads(JsonMapper mapper) {
@@ -173,6 +174,42 @@ public final class Payloads {
 
   /** Like {@link #decode(String, Type, byte[])}, for hot paths: the description is built only if it is needed. */
   public @Nullable Object decode(Supplier<String> what, Type type, byte[] json) {
+    return decode(what, type, json, false);
+  }
+
+  /**
+   * Decodes a recorded result. Properties may have been added to its classes or removed from them, but not both: a
+   * renamed property, or an unrelated class, would silently be read as empty.
+   *
+   * @throws PayloadException if the value cannot be decoded, or has a renamed property
+   */
+  public @Nullable Object decodeResult(Supplier<String> what, Type type, byte[] json) {
+    try {
+      return decode(what, type, json, true);
+    } catch (PayloadException failed) {
+      if (!(failed.getCause() instanceof UnrecognizedPropertyException)) {
+        throw failed;
+      }
+    }
+    Object value = decode(what, type, json, false);
+    String rename = UnknownProperties.findRename(json, encode(what.get(), type, value));
+    if (rename != null) {
+      throw new PayloadException(what.get() + " cannot be read from its JSON: " + type.getTypeName() + ": " + rename);
+    }
+    return value;
+  }
+
+  /** Returns what remains of a JSON value when this build decodes and encodes it. */
+  byte[] reencode(Type type, byte[] json) {
+    return encode("a value", type, decode("a value", type, json));
+  }
+
+  /** Returns a writer that visits the same objects as {@link #encode}. */
+  ObjectWriter writerFor(Type type) {
+    return isAnything(type) ? writer : writers.computeIfAbsent(type, known -> typed(writer, known));
+  }
+
+  private @Nullable Object decode(Supplier<String> what, Type type, byte[] json, boolean strict) {
     if (type == Void.class) {
       return null;
     }
@@ -187,7 +224,7 @@ public final class Payloads {
       if (type instanceof Parts parts) {
         return values(what.get(), parts.types(), json);
       }
-      ObjectReader reader = reader(type);
+      ObjectReader reader = strict ? strictReader(type) : reader(type);
       if (this == FIRST || !ExactNumbers.mayMatter(json)) {
         return reader.readValue(JsonBytes.padded(json));
       }
@@ -201,6 +238,10 @@ public final class Payloads {
 
   private ObjectReader reader(Type type) {
     return readers.computeIfAbsent(type, known -> mapper.readerFor(mapper.constructType(known)));
+  }
+
+  private ObjectReader strictReader(Type type) {
+    return strictReaders.computeIfAbsent(type, known -> reader(known).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
   }
 
   private JsonParser parser(byte[] json) {
@@ -274,7 +315,7 @@ public final class Payloads {
           checkFields(what, parts.types().get(i), mapper.writeValueAsBytes(values.get(i)));
         }
       } else {
-        reader(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).readValue(JsonBytes.padded(json));
+        strictReader(type).readValue(JsonBytes.padded(json));
       }
     } catch (UnrecognizedPropertyException unknown) {
       throw new PayloadException(
@@ -293,7 +334,16 @@ public final class Payloads {
 
   /** A run's JSON as clients of every release read it; the same bytes unless the type {@linkplain #differsForClients differs}. */
   public static byte[] forClients(String what, Type type, byte[] json) {
-    return differsForClients(type) ? REQUESTS.encode(what, type, PRESENT.decode(what, type, json)) : json;
+    if (!differsForClients(type)) {
+      return json;
+    }
+    // A value that another build wrote is passed on unchanged, unless this build understands all of it.
+    try {
+      Object value = PRESENT.decode(what, type, json);
+      return UnknownProperties.of(json, PRESENT.encode(what, type, value)).isEmpty() ? REQUESTS.encode(what, type, value) : json;
+    } catch (PayloadException otherBuild) {
+      return json;
+    }
   }
 
   /**

@@ -4,6 +4,8 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
@@ -248,7 +250,35 @@ final class EffectSite {
     try {
       return durable(context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
-      throw exceptions.rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
+      Throwable rebuilt = exceptions.rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
+      if (context instanceof RunOfFormat run) {
+        run.onFailureRebuilt(rebuilt);
+      }
+      throw rebuilt;
+    }
+  }
+
+  /** One call of the method. */
+  private final class Body implements EffectBody<@Nullable Object>, ExceptionRebuilder {
+    private final Object[] arguments;
+
+    Body(Object[] arguments) {
+      this.arguments = arguments;
+    }
+
+    @Override
+    public @Nullable Object run(EffectContext call) throws Exception {
+      return checked(arguments);
+    }
+
+    @Override
+    public boolean canRebuild(SideEffectFailedException failure) {
+      return exceptions.canRebuild(failure);
+    }
+
+    @Override
+    public boolean hasClass(String className) {
+      return exceptions.hasClass(className);
     }
   }
 
@@ -273,7 +303,7 @@ final class EffectSite {
   private @Nullable Object durable(WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
     Effect<@Nullable Object> effect =
         context
-            .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), call -> checked(arguments))
+            .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(arguments))
             .withDelivery(delivery)
             .withRetry(retry);
     ArgumentPrints.Site compared = parameters;

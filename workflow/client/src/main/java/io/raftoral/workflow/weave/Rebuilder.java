@@ -57,6 +57,21 @@ final class Rebuilder {
     return made;
   }
 
+  /** Returns whether {@link #rebuild} would return the original exception. */
+  boolean canRebuild(SideEffectFailedException failed) {
+    Map<String, String> fields = failed.getCause() instanceof RecordedException recorded ? recorded.fields() : null;
+    return made(failed.failureType(), failed.failureMessage(), fields, failed) != null;
+  }
+
+  boolean hasClass(String name) {
+    try {
+      Class.forName(name, false, loader);
+      return true;
+    } catch (ClassNotFoundException | LinkageError missing) {
+      return false;
+    }
+  }
+
   private void complain(String type) {
     if (exceptionClass(type) != null && SAID.size() < MAX_SAID && SAID.add(type)) {
       LOG.warn(

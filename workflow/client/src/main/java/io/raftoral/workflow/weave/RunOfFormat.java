@@ -6,4 +6,7 @@ import io.raftoral.workflow.WorkflowContext;
 public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
+
+  /** Called before the code receives an exception that was rebuilt from a side effect's recorded failure. */
+  default void onFailureRebuilt(Throwable rebuilt) {}
 }

@@ -43,8 +43,7 @@ public final class Reencryption {
 
   /** Returns a signal whose value uses the current key. */
   public InboxEntry signal(InboxEntry entry) {
-    return new InboxEntry(
-        entry.sequence(), entry.requestId(), entry.name(), value(entry.value(), envelopes::reseal), entry.update(), entry.strict());
+    return entry.withValue(value(entry.value(), envelopes::reseal));
   }
 
   /** Returns an outcome of a journal whose values use the current key. */

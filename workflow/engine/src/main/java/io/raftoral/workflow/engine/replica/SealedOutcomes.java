@@ -70,7 +70,7 @@ final class SealedOutcomes {
         byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : plain.apply(e.input());
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e
-            : new Outcome.EffectDone(e.name(), e.attempt(), result, arguments, input, e.counts());
+            : new Outcome.EffectDone(e.name(), e.attempt(), result, arguments, input, e.counts(), e.handling());
       }
       case Outcome.Computed c -> {
         Result result = results.apply(c.result());

@@ -58,6 +58,7 @@ public final class Watchdog {
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
 
   private final AtomicLong diverged = new AtomicLong();
+  private final AtomicLong tolerated = new AtomicLong();
 
   // Guarded by earlyReports.
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
@@ -185,6 +186,11 @@ public final class Watchdog {
       blockedObserver.accept(info);
     }
 
+    /** Counts a harmless difference from an entry that another build has written. */
+    void countToleratedDifference() {
+      tolerated.incrementAndGet();
+    }
+
     /** Reports a divergence that does not block the replica. Only the first is reported, since it may recur often. */
     public void reportNonBlockingDivergence(RunProblem what) {
       if (!divergenceReported) {
@@ -248,6 +254,11 @@ public final class Watchdog {
           ? 0
           : (services.runtime().nanoTime() - blockedSinceNanos.values().iterator().next()) / NANOS_PER_MS;
     }
+  }
+
+  /** Returns how many harmless differences from other builds' entries were replayed since the node started. */
+  public long toleratedDifferenceCount() {
+    return tolerated.get();
   }
 
   /** Returns how many replicas have diverged from their journals since the node started. */

@@ -115,7 +115,7 @@ public final class Signals {
       status = Applied.RequestStatus.FULL;
     } else {
       writer.recordChangeAndWake(run);
-      deliver(run, new InboxEntry(0, s.requestId(), s.name(), s.value(), s.update(), s.strict()));
+      deliver(run, new InboxEntry(0, s.requestId(), s.name(), s.value(), s.update(), s.strict(), s.validated()));
       if (!s.requester().isEmpty()) {
         recordRequest(info, s.requestId(), RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()), RequestFingerprint.of(s.update(), s.name(), s.value()));
       }
@@ -176,7 +176,7 @@ public final class Signals {
         continue;
       }
       byte[] value = reencrypted.getOrDefault(entry.sequence(), entry.value());
-      deliver(to, new InboxEntry(entry.sequence(), entry.requestId(), entry.name(), value, entry.update(), entry.strict()));
+      deliver(to, entry.withValue(value));
     }
     if (to.asks().pending() > 0) {
       writer.events.add(new Applied.RequestsChanged(to.info, to.asks()));

@@ -112,7 +112,8 @@ final class Starts {
     if (!command.signal().isEmpty()) {
       signals.signal(
           new Command.Signal(
-              command.timeMs(), info.workflowId(), command.requestId(), command.signal(), command.value(), false, Command.ANY_RUN, command.strict(), ""));
+              command.timeMs(), info.workflowId(), command.requestId(), command.signal(), command.value(), false, Command.ANY_RUN, command.strict(), "",
+              command.validated()));
     } else if (writer.openRun(info) != null && !(command.queue() != null && command.reuse() == IdReuse.NEVER)) {
       // A retried start in a queue needs no record unless the ID may be reused: the workflow ID finds the run.
       signals.recordRequest(info, command.requestId(), null, RequestFingerprint.of("start"));

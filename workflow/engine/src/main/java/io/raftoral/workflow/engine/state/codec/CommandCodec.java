@@ -55,6 +55,7 @@ public final class CommandCodec {
                   .setUpdate(s.update())
                   .setRun(s.run())
                   .setStrict(s.strict())
+                  .setValidated(s.validated())
                   .setBy(s.requester()));
       case Command.Cancel c ->
           builder.setCancel(
@@ -132,7 +133,8 @@ public final class CommandCodec {
                 .setReuse(WireCodec.encode(again.reuse()))
                 .setSignal(again.signal())
                 .setSignalValue(UnsafeByteOperations.unsafeWrap(again.value()))
-                .setStrict(again.strict());
+                .setStrict(again.strict())
+                .setValidated(again.validated());
         QueueEntry queue = again.queue();
         builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
       }
@@ -193,6 +195,8 @@ public final class CommandCodec {
   /** Returns the oldest applier version that understands the command with the fields that it uses. */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
+      case Command.Signal s when s.validated() -> 5;
+      case Command.StartWithOptions again when again.validated() -> 5;
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
       case Command.Restart r when !r.requester().isEmpty() || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
       case Command.CreateSchedule s when s.replace() || !s.expectedRevision().isEmpty() -> 4;
@@ -259,7 +263,7 @@ public final class CommandCodec {
         WorkflowProto.Signal s = command.getSignal();
         yield new Command.Signal(
             timeMs, s.getWorkflowId(), s.getRequestId(), s.getName(), s.getValue().toByteArray(), s.getUpdate(), s.getRun(),
-            s.getStrict(), s.getBy());
+            s.getStrict(), s.getBy(), s.getValidated());
       }
       case CANCEL -> {
         WorkflowProto.Cancel c = command.getCancel();
@@ -363,7 +367,8 @@ public final class CommandCodec {
             s.getSignal(),
             s.getSignalValue().toByteArray(),
             s.getStrict(),
-            s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null);
+            s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null,
+            s.getValidated());
       }
       case RAISE -> new Command.RaiseFormat(timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
       case CREATE_SCHEDULE ->

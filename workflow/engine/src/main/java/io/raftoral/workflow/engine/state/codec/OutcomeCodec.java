@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.ChildStarted;
 import io.raftoral.workflow.engine.state.model.Outcome.Computed;
 import io.raftoral.workflow.engine.state.model.Outcome.EffectDone;
 import io.raftoral.workflow.engine.state.model.Outcome.Ended;
+import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.Forked;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.Join;
@@ -37,6 +38,7 @@ import io.raftoral.workflow.wire.UnknownCommandException;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes journal outcomes. The most frequent ones take the faster path of {@link StepCodec}. */
 public final class OutcomeCodec {
@@ -56,7 +58,7 @@ public final class OutcomeCodec {
               WorkflowProto.Assigned.newBuilder().setVariable(a.variable()).setResult(Result.encode(a.result())));
       case EffectDone e ->
           builder.setEffect(
-              WorkflowProto.EffectDone.newBuilder()
+              effectBuilder(e.handling())
                   .setName(e.name())
                   .setAttempt(e.attempt())
                   .setResult(Result.encode(e.result()))
@@ -95,6 +97,7 @@ public final class OutcomeCodec {
                   .setRequestId(r.entry().requestId())
                   .setUpdate(r.entry().update())
                   .setStrict(r.entry().strict())
+                  .setValidated(r.entry().validated())
                   .setUnreadable(r.decodeError()));
       case NothingReceived n ->
           builder.setNothingReceived(WorkflowProto.NothingReceived.newBuilder().setName(n.signal()));
@@ -145,7 +148,8 @@ public final class OutcomeCodec {
             Result.decode(e.getResult()),
             e.getArguments().isEmpty() ? ArgumentPrints.UNKNOWN : e.getArguments().toByteArray(),
             e.getInput().isEmpty() ? EffectDone.NO_INPUT : e.getInput().toByteArray(),
-            RecordCodec.counts(e.getCountsList()));
+            RecordCodec.counts(e.getCountsList()),
+            e.hasHandling() ? handling(e.getHandling()) : null);
       }
       case COMPUTED -> {
         WorkflowProto.Computed c = outcome.getComputed();
@@ -178,7 +182,8 @@ public final class OutcomeCodec {
         WorkflowProto.Received r = outcome.getReceived();
         yield new Received(
             new InboxEntry(
-                r.getSequence(), r.getRequestId(), r.getName(), r.getValue().toByteArray(), r.getUpdate(), r.getStrict()),
+                r.getSequence(), r.getRequestId(), r.getName(), r.getValue().toByteArray(), r.getUpdate(), r.getStrict(),
+                r.getValidated()),
             r.getUnreadable());
       }
       case NOTHING_RECEIVED -> new NothingReceived(outcome.getNothingReceived().getName());
@@ -255,5 +260,28 @@ public final class OutcomeCodec {
   private static ChildEnded childEnded(WorkflowProto.ChildEnded in) {
     Result result = Result.decode(in.getResult());
     return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, RecordCodec.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
+  }
+
+  private static WorkflowProto.EffectDone.Builder effectBuilder(@Nullable FailureHandling handling) {
+    WorkflowProto.EffectDone.Builder effect = WorkflowProto.EffectDone.newBuilder();
+    if (handling == null) {
+      return effect;
+    }
+    WorkflowProto.FailureHandling.Builder out =
+        WorkflowProto.FailureHandling.newBuilder().setRebuildable(handling.rebuildable());
+    if (handling.allowsRetry()) {
+      out.setBackoffMs(handling.backoffMs());
+    }
+    if (handling.deadlineMs() != FailureHandling.NO_DEADLINE) {
+      out.setDeadlineMs(handling.deadlineMs());
+    }
+    return effect.setHandling(out);
+  }
+
+  private static FailureHandling handling(WorkflowProto.FailureHandling in) {
+    return new FailureHandling(
+        in.hasBackoffMs() ? in.getBackoffMs() : FailureHandling.NO_RETRY,
+        in.hasDeadlineMs() ? in.getDeadlineMs() : FailureHandling.NO_DEADLINE,
+        in.getRebuildable());
   }
 }

@@ -362,6 +362,7 @@ public final class RecordCodec {
         .setValue(UnsafeByteOperations.unsafeWrap(entry.value()))
         .setUpdate(entry.update())
         .setStrict(entry.strict())
+        .setValidated(entry.validated())
         .build();
   }
 
@@ -371,7 +372,8 @@ public final class RecordCodec {
 
   static InboxEntry decodeInbox(long sequence, WorkflowProto.InboxRecord record) {
     return new InboxEntry(
-        sequence, record.getRequestId(), record.getName(), record.getValue().toByteArray(), record.getUpdate(), record.getStrict());
+        sequence, record.getRequestId(), record.getName(), record.getValue().toByteArray(), record.getUpdate(), record.getStrict(),
+        record.getValidated());
   }
 
   /**

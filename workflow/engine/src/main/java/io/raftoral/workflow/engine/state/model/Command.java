@@ -61,10 +61,24 @@ public sealed interface Command {
    * @param value the signal's value as JSON; must not be modified
    * @param strict see {@link Signal}
    * @param queue the queue in which the run waits; null if it starts immediately, and always before format 3
+   * @param validated see {@link Signal}
    */
   record StartWithOptions(
-      Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue)
+      Start start,
+      String requestId,
+      IdReuse reuse,
+      String signal,
+      byte[] value,
+      boolean strict,
+      @Nullable QueueEntry queue,
+      boolean validated)
       implements Command {
+    /** Creates a start whose signal is not validated. */
+    public StartWithOptions(
+        Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue) {
+      this(start, requestId, reuse, signal, value, strict, queue, false);
+    }
+
     /** Creates a start without a queue, with a signal that is not strict. */
     public StartWithOptions(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
       this(start, requestId, reuse, signal, value, false, null);
@@ -86,6 +100,7 @@ public sealed interface Command {
    *     that run
    * @param strict whether the run ignores a value with a field that its type does not declare
    * @param requester the requester; empty if it is not to be recorded
+   * @param validated whether the accepting node could decode the value; always false before format 4
    */
   record Signal(
       long timeMs,
@@ -96,11 +111,18 @@ public sealed interface Command {
       boolean update,
       long run,
       boolean strict,
-      String requester)
+      String requester,
+      boolean validated)
       implements Command {
+    /** Creates a signal that is not validated. */
+    public Signal(
+        long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update, long run, boolean strict, String requester) {
+      this(timeMs, workflowId, requestId, name, value, update, run, strict, requester, false);
+    }
+
     /** Creates a signal for the current run of the ID. */
     public Signal(long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update) {
-      this(timeMs, workflowId, requestId, name, value, update, ANY_RUN, false, "");
+      this(timeMs, workflowId, requestId, name, value, update, ANY_RUN, false, "", false);
     }
   }
 

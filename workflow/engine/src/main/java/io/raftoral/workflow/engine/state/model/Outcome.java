@@ -45,12 +45,19 @@ public sealed interface Outcome {
    * @param value JSON; must not be modified
    * @param update whether a client waits for the run's response
    * @param strict whether the run ignores a value with a field that its type does not declare
+   * @param validated whether the node that accepted the signal could decode it. Code that cannot must not ignore it
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update, boolean strict) {
-    /** Creates an entry that is not strict. */
+  record InboxEntry(
+      long sequence, String requestId, String name, byte[] value, boolean update, boolean strict, boolean validated) {
+    /** Returns a copy with another encoding of the same value. */
+    public InboxEntry withValue(byte[] changed) {
+      return new InboxEntry(sequence, requestId, name, changed, update, strict, validated);
+    }
+
+    /** Creates an entry that is neither strict nor validated. */
     public InboxEntry(long sequence, String requestId, String name, byte[] value, boolean update) {
-      this(sequence, requestId, name, value, update, false);
+      this(sequence, requestId, name, value, update, false, false);
     }
   }
 
@@ -76,15 +83,49 @@ public sealed interface Outcome {
    * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records them. Replicas do not
    *     compare it
    * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported, sorted by name
+   * @param handling null unless the attempt failed, and before format 4
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record EffectDone(String name, int attempt, Result result, byte[] arguments, byte[] input, Map<String, Long> counts) implements Outcome {
+  record EffectDone(
+      String name,
+      int attempt,
+      Result result,
+      byte[] arguments,
+      byte[] input,
+      Map<String, Long> counts,
+      @Nullable FailureHandling handling)
+      implements Outcome {
     /** Marks an input that was not recorded. */
     public static final byte[] NO_INPUT = {};
+
+    /** Creates an attempt without a recorded failure handling. */
+    public EffectDone(String name, int attempt, Result result, byte[] arguments, byte[] input, Map<String, Long> counts) {
+      this(name, attempt, result, arguments, input, counts, null);
+    }
 
     /** Creates an attempt without recorded arguments. */
     public EffectDone(String name, int attempt, Result result) {
       this(name, attempt, result, ArgumentPrints.UNKNOWN, NO_INPUT, Map.of());
+    }
+  }
+
+  /**
+   * What the build that recorded a failed attempt decided. Replay follows it, even if the code has changed since.
+   *
+   * @param backoffMs the delay before the next attempt, or {@link #NO_RETRY}
+   * @param deadlineMs the deadline for all attempts, on the group's clock, or {@link #NO_DEADLINE}
+   * @param rebuildable whether that build could recreate the exception for the workflow code
+   */
+  record FailureHandling(long backoffMs, long deadlineMs, boolean rebuildable) {
+    /** The retry policy allowed no further attempt. */
+    public static final long NO_RETRY = -1;
+
+    /** The effect has no total timeout. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+    /** Whether the retry policy allowed another attempt. */
+    public boolean allowsRetry() {
+      return backoffMs != NO_RETRY;
     }
   }
 

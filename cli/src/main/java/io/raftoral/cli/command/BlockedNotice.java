@@ -1,0 +1,65 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunReplica;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Tells an operator that a run is still blocked after a command, and what will unblock it.
+ *
+ * @param problem why no node executes the run; null if one does
+ */
+record BlockedNotice(String id, @Nullable RunProblem problem) {
+  /** Asks the nodes. The command has already succeeded, so a failure to ask is not reported as its failure. */
+  static BlockedNotice of(RaftoralClient cluster, String id) {
+    try {
+      return of(id, cluster.replicas(id));
+    } catch (RaftoralException unavailable) {
+      return new BlockedNotice(id, null);
+    }
+  }
+
+  /** A blocked shadow does not stop a run that its owner executes, or that is sleeping or has finished. */
+  static BlockedNotice of(String id, List<RunReplica> replicas) {
+    boolean proceeds =
+        replicas.stream()
+            .map(RunReplica::state)
+            .anyMatch(state -> state == RunReplica.State.ACTIVE || state == RunReplica.State.ASLEEP || state == RunReplica.State.ENDED);
+    return new BlockedNotice(
+        id, proceeds ? null : replicas.stream().map(RunReplica::problem).filter(Objects::nonNull).findFirst().orElse(null));
+  }
+
+  /** Adds the reason to a command's JSON output, if the run is blocked. */
+  ObjectNode addTo(ObjectNode json) {
+    return problem == null ? json : json.put("blocked", problem.message());
+  }
+
+  /** Prints the reason, what it means for the command, and the remedies. */
+  void print(Screen screen, String consequence) {
+    if (problem != null) {
+      screen.line("");
+      screen.line(id + " is blocked on its owner: " + problem.message());
+      printRemedies(screen, consequence);
+    }
+  }
+
+  /** Prints what it means for the command, and the remedies, if the run is blocked. */
+  void printRemedies(Screen screen, String consequence) {
+    if (problem == null) {
+      return;
+    }
+    screen.line("");
+    screen.line(consequence + " These will help:");
+    screen.line("  - Fix the cause, usually by deploying code that can execute the run.");
+    if (problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0) {
+      screen.line("  - raftoral workflow restart " + id + " --position N, with N before the blocking step, repeats the later steps.");
+    }
+    screen.line("  - raftoral workflow terminate " + id + " ends the run without compensation, and releases its queue permit.");
+  }
+}

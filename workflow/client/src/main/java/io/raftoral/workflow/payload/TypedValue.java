@@ -1,0 +1,119 @@
+package io.raftoral.workflow.payload;
+
+import java.io.OutputStream;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.core.util.JsonGeneratorDelegate;
+import tools.jackson.databind.JsonNode;
+
+/** A value that workflow code has computed, with the type and codec with which it was encoded. */
+public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
+  /**
+   * Returns whether two encodings differ only in properties that were added to a record or bean, or removed from one.
+   * Shared properties, map keys and list lengths must be equal. An object that has both gained and lost properties
+   * counts as different, because that cannot be distinguished from a rename.
+   *
+   * @param json the encoding of this value
+   * @param recorded the encoding that a possibly different build has written
+   */
+  public boolean differsOnlyInProperties(byte[] json, byte[] recorded) {
+    try {
+      Map<JsonPointer, Class<?>> beans = new HashMap<>();
+      findBeans(JsonPointer.empty(), type, value, beans);
+      return isCompatible(JsonPointer.empty(), JsonTrees.parse(json), JsonTrees.parse(recorded), beans);
+    } catch (JacksonException unreadable) {
+      return false;
+    }
+  }
+
+  private static boolean isCompatible(JsonPointer at, Object own, Object recorded, Map<JsonPointer, Class<?>> beans) {
+    if (own instanceof List<?> elements && recorded instanceof List<?> others && elements.size() == others.size()) {
+      for (int i = 0; i < elements.size(); i++) {
+        if (!isCompatible(at.appendIndex(i), elements.get(i), others.get(i), beans)) {
+          return false;
+        }
+      }
+      return true;
+    }
+    Map<String, Object> properties = JsonTrees.properties(own);
+    Map<String, Object> others = JsonTrees.properties(recorded);
+    if (properties == null || others == null) {
+      return own.equals(recorded);
+    }
+    if (!properties.keySet().equals(others.keySet()) && !isEvolved(beans.get(at), properties.keySet(), others.keySet())) {
+      return false;
+    }
+    for (Map.Entry<String, Object> property : properties.entrySet()) {
+      Object other = others.get(property.getKey());
+      if (other != null && !isCompatible(at.appendProperty(property.getKey()), property.getValue(), other, beans)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isEvolved(@Nullable Class<?> bean, Set<String> own, Set<String> recorded) {
+    if (bean == null) {
+      return false;
+    }
+    Set<String> missing = new TreeSet<>(recorded);
+    missing.removeAll(own);
+    // A field that still exists was omitted because of its value, which therefore differs from the recorded one.
+    return missing.isEmpty() || recorded.containsAll(own) && !declaresAny(bean, missing);
+  }
+
+  private static boolean declaresAny(@Nullable Class<?> bean, Set<String> names) {
+    return bean != null
+        && (Arrays.stream(bean.getDeclaredFields()).anyMatch(field -> names.contains(field.getName()))
+            || declaresAny(bean.getSuperclass(), names));
+  }
+
+  /** JSON spells beans and maps alike, so the value is encoded again to see which objects are beans. */
+  private void findBeans(JsonPointer root, Type declared, @Nullable Object part, Map<JsonPointer, Class<?>> beans) {
+    if (declared instanceof Payloads.Parts parts) {
+      @Nullable Object[] values = (@Nullable Object[]) Objects.requireNonNull(part);
+      for (int i = 0; i < values.length; i++) {
+        findBeans(root.appendIndex(i), parts.types().get(i), values[i], beans);
+      }
+    } else if (part != null) {
+      try (JsonGenerator finder = new BeanFinder(root, beans)) {
+        payloads.writerFor(declared).writeValue(finder, part);
+      }
+    }
+  }
+
+  private static final class BeanFinder extends JsonGeneratorDelegate {
+    private final JsonPointer root;
+    private final Map<JsonPointer, Class<?>> beans;
+
+    BeanFinder(JsonPointer root, Map<JsonPointer, Class<?>> beans) {
+      super(Mappers.PRESENT.createGenerator(OutputStream.nullOutputStream()), false);
+      this.root = root;
+      this.beans = beans;
+    }
+
+    @Override
+    public JsonGenerator writeStartObject(@Nullable Object source) {
+      delegate.writeStartObject(source);
+      if (source != null && !(source instanceof Map || source instanceof Map.Entry || source instanceof JsonNode)) {
+        beans.put(root.append(streamWriteContext().getParent().pathAsPointer()), source.getClass());
+      }
+      return this;
+    }
+
+    @Override
+    public JsonGenerator writeStartObject(@Nullable Object source, int size) {
+      return writeStartObject(source);
+    }
+  }
+}
