@@ -41,6 +41,7 @@
                 <exclude>io/raftoral/workflow/bytecode/Annotated.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ClassIndex.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/CodePrint.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Places.java</exclude>
                 <exclude>io/raftoral/workflow/lint/scan/**</exclude>
