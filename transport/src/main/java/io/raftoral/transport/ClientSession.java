@@ -33,7 +33,7 @@ final class ClientSession {
   private final TransportLimits.Requests limits;
   private final Map<Long, Outstanding> outstanding = new HashMap<>();
   private final Queue<Outstanding> answered = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean flushScheduled = new AtomicBoolean();
+  private final CoalescingTask flushTask;
   private boolean closed;
 
   /** Whether this is a member's control connection: it has its own memory budget, and no part in the limit on all requests. */
@@ -44,6 +44,7 @@ final class ClientSession {
     this.node = node;
     this.connection = connection;
     this.channel = connection.channel;
+    this.flushTask = new CoalescingTask(channel.eventLoop(), this::flushAnswers);
     this.limits = node.config.limits().requests();
   }
 
@@ -76,7 +77,7 @@ final class ClientSession {
       }
       answer = body;
       answered.add(this);
-      scheduleFlush();
+      flushTask.schedule();
     }
 
     @Override
@@ -136,7 +137,7 @@ final class ClientSession {
     node.stats.requestsRefused.add(code, 1);
     write(Frames.refused(channel.alloc(), id, code, reason));
     // Refusals are rare or come in floods; either way the flush belongs to the batch of reads that caused them.
-    scheduleFlush();
+    flushTask.schedule();
   }
 
   private void release(Outstanding entry) {
@@ -146,14 +147,7 @@ final class ClientSession {
     }
   }
 
-  private void scheduleFlush() {
-    if (flushScheduled.compareAndSet(false, true)) {
-      channel.eventLoop().execute(this::flushAnswers);
-    }
-  }
-
   private void flushAnswers() {
-    flushScheduled.set(false);
     for (Outstanding entry = answered.poll(); entry != null; entry = answered.poll()) {
       if (outstanding.remove(entry.id, entry)) {
         release(entry);

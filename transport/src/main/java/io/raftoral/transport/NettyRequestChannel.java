@@ -55,7 +55,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   private final AtomicInteger outstanding = new AtomicInteger();
   private final Queue<Pending> submitted = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final CoalescingTask drainTask = new CoalescingTask(loop, this::drain);
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** After {@link #close()}: there is no connection any more. */
@@ -175,18 +175,15 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   @Override
   void writable() {
-    if (drainScheduled.compareAndSet(false, true)) {
-      try {
-        loop.execute(this::drain);
-      } catch (RejectedExecutionException e) {
-        // The loop has ended, with the transport or with the last channel: no other thread will touch these any more.
-        failSubmitted();
-      }
+    try {
+      drainTask.schedule();
+    } catch (RejectedExecutionException e) {
+      // The loop has ended, with the transport or with the last channel: no other thread will touch these any more.
+      failSubmitted();
     }
   }
 
   private void drain() {
-    drainScheduled.set(false);
     for (Pending next = submitted.poll(); next != null; next = submitted.poll()) {
       waiting.add(next);
     }

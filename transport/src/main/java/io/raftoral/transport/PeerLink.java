@@ -12,7 +12,6 @@ import io.raftoral.transport.tls.CertificateIdentity;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +61,7 @@ final class PeerLink extends DialedLink {
   final PeerAddress address;
   private final SendQueues queues;
   private final Backoff backoff;
-  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final CoalescingTask drainTask = new CoalescingTask(loop, this::drain);
 
   /** Something was queued since the last drain. */
   private volatile boolean dirty;
@@ -167,14 +166,11 @@ final class PeerLink extends DialedLink {
   @Override
   void writable() {
     // Not at once: this is also called from within a flush.
-    if (drainScheduled.compareAndSet(false, true)) {
-      loop.execute(this::drain);
-    }
+    drainTask.schedule();
   }
 
   private void drain() {
     // Cleared first: what is offered from now on schedules a drain of its own.
-    drainScheduled.set(false);
     dirty = false;
     if (ready && connection != null && !node.stopped) {
       queues.writeTo(connection.channel, maxFrameBytes);
