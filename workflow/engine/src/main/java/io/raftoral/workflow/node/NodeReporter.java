@@ -7,21 +7,14 @@ import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
 /** Reports this node's workflow types and divergences to the leader, retrying until they are accepted. */
 final class NodeReporter {
-  /** The limit on queued divergence reports. */
-  static final int MAX_QUEUED_REPORTS = 1_000;
-
   private static final Logger log = QueuedLog.of(NodeReporter.class);
   private static final long RECHECK_INTERVAL_MS = 10_000;
 
@@ -32,8 +25,6 @@ final class NodeReporter {
   private final long node;
   private final String name;
   private final Request.Announce announcement;
-  private final BlockingQueue<Request.Diverged> diverged = new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
-  private final AtomicBoolean sending = new AtomicBoolean();
 
   NodeReporter(ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
     this.engine = engine;
@@ -52,7 +43,7 @@ final class NodeReporter {
    */
   void start(boolean joined) {
     announce(0);
-    engine.setDivergenceReporter(this::enqueueDivergence);
+    engine.setDivergenceReporter(new DivergenceReporter(server::sendToLeader, threads)::enqueue);
     if (joined) {
       new LearnerPromotion(self, new EngineMembership(engine), threads::schedule, this::requestPromotion).start();
     }
@@ -80,48 +71,6 @@ final class NodeReporter {
           threads.schedule(accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries), () -> announce(accepted ? retries : retries + 1));
         },
         failure -> log.warn("Node {} cannot announce its workflow types", name, failure));
-  }
-
-  /**
-   * Queues a divergence report; reports are sent one at a time. A faulty release can make every open run diverge at
-   * once. Reports that do not fit in the queue are dropped: those divergences are still logged and counted locally,
-   * and are reported if they recur.
-   */
-  private void enqueueDivergence(Request.Diverged report) {
-    if (diverged.offer(report)) {
-      startSending();
-    } else {
-      log.debug("The report queue is full; dropping {}", report.shown());
-    }
-  }
-
-  private void startSending() {
-    if (!diverged.isEmpty() && sending.compareAndSet(false, true)) {
-      threads.schedule(0, () -> sendNext(0));
-    }
-  }
-
-  private void sendNext(int retries) {
-    Request.Diverged report = diverged.peek();
-    if (report == null) {
-      sending.set(false);
-      startSending();
-      return;
-    }
-    Futures.whenDone(
-        server.sendToLeader(report),
-        response -> {
-          if (response instanceof Answer.Refused refused && refused.refusal().retryable()) {
-            threads.schedule(Deadline.pauseMs(retries), () -> sendNext(retries + 1));
-            return;
-          }
-          if (response instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
-            log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
-          }
-          diverged.remove();
-          threads.schedule(0, () -> sendNext(0));
-        },
-        failure -> log.warn("Cannot send {} to the leader", report.shown(), failure));
   }
 
   private CompletableFuture<Optional<String>> requestPromotion() {

@@ -1,0 +1,74 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Answer.Refusal;
+import io.raftoral.workflow.wire.Request;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.slf4j.Logger;
+
+/** Sends this node's divergence reports to the leader, retrying while the leader is unavailable. Thread-safe. */
+final class DivergenceReporter {
+  /** The limit on queued reports. */
+  static final int MAX_QUEUED_REPORTS = 1_000;
+
+  private static final Logger log = QueuedLog.of(DivergenceReporter.class);
+
+  private final Function<Request.Diverged, CompletableFuture<Answer>> toLeader;
+  private final RequestThreads threads;
+  private final BlockingQueue<Request.Diverged> diverged = new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
+  private final AtomicBoolean sending = new AtomicBoolean();
+
+  DivergenceReporter(Function<Request.Diverged, CompletableFuture<Answer>> toLeader, RequestThreads threads) {
+    this.toLeader = toLeader;
+    this.threads = threads;
+  }
+
+  /**
+   * Queues a divergence report; reports are sent one at a time. A faulty release can make every open run diverge at
+   * once. Reports that do not fit in the queue are dropped: those divergences are still logged and counted locally,
+   * and are reported if they recur.
+   */
+  void enqueue(Request.Diverged report) {
+    if (diverged.offer(report)) {
+      startSending();
+    } else {
+      log.debug("The report queue is full; dropping {}", report.shown());
+    }
+  }
+
+  private void startSending() {
+    if (!diverged.isEmpty() && sending.compareAndSet(false, true)) {
+      threads.schedule(0, () -> sendNext(0));
+    }
+  }
+
+  private void sendNext(int retries) {
+    Request.Diverged report = diverged.peek();
+    if (report == null) {
+      sending.set(false);
+      startSending();
+      return;
+    }
+    Futures.whenDone(
+        toLeader.apply(report),
+        response -> {
+          if (response instanceof Answer.Refused refused && refused.refusal().retryable()) {
+            threads.schedule(Deadline.pauseMs(retries), () -> sendNext(retries + 1));
+            return;
+          }
+          if (response instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
+            log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
+          }
+          diverged.remove();
+          threads.schedule(0, () -> sendNext(0));
+        },
+        failure -> log.warn("Cannot send {} to the leader", report.shown(), failure));
+  }
+}
