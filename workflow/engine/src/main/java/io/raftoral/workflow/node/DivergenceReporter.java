@@ -57,7 +57,7 @@ final class DivergenceReporter {
       return;
     }
     Futures.whenDone(
-        toLeader.apply(report),
+        send(report),
         response -> {
           if (response instanceof Answer.Refused refused && refused.refusal().retryable()) {
             threads.schedule(Deadline.pauseMs(retries), () -> sendNext(retries + 1));
@@ -66,9 +66,25 @@ final class DivergenceReporter {
           if (response instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
             log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
           }
-          diverged.remove();
-          threads.schedule(0, () -> sendNext(0));
+          advance();
         },
-        failure -> log.warn("Cannot send {} to the leader", report.shown(), failure));
+        failure -> {
+          // Not retried: an unavailable leader is a refusal, so this failure may be caused by the report itself.
+          log.warn("Cannot send {} to the leader", report.shown(), failure);
+          advance();
+        });
+  }
+
+  private CompletableFuture<Answer> send(Request.Diverged report) {
+    try {
+      return toLeader.apply(report);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void advance() {
+    diverged.remove();
+    threads.schedule(0, () -> sendNext(0));
   }
 }

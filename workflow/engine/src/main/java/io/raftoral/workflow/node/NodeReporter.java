@@ -70,7 +70,10 @@ final class NodeReporter {
           // The task is dropped if the node is stopping.
           threads.schedule(accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries), () -> announce(accepted ? retries : retries + 1));
         },
-        failure -> log.warn("Node {} cannot announce its workflow types", name, failure));
+        failure -> {
+          log.warn("Node {} cannot announce its workflow types", name, failure);
+          threads.schedule(RECHECK_INTERVAL_MS, () -> announce(retries + 1));
+        });
   }
 
   private CompletableFuture<Optional<String>> requestPromotion() {
