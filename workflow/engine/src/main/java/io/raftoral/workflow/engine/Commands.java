@@ -25,6 +25,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
@@ -159,14 +160,39 @@ final class Commands {
     byte[] json = decrypt("the value of signal " + signal.name(), signal.json());
     checkSize(signal.name(), json);
     checkRunTargetSupported(signal, signal.run());
+    boolean validated = false;
     if (signal.update()) {
       checkUpdateDeclared(id, signal.name());
     } else {
       checkSignalDecodable(runs, id, signal.name(), json);
+      RunInfo run = reader.info(id);
+      validated = run != null && canDecodeSignal(run.type(), run.version(), signal.name(), json, signal.strict());
     }
     return new Command.Signal(
         clock.nowMs(), id, signal.requestId(), signal.name(), sealSignal(json), signal.update(), signal.run(), isStrictEnabled(signal.strict()),
-        storedRequester(signal.by()));
+        storedRequester(signal.by()), validated);
+  }
+
+  /**
+   * Whether this build is known to understand a signal. Such a signal is never ignored by a build that does not: it
+   * stays pending. Always false before format 4.
+   */
+  private boolean canDecodeSignal(String workflowType, int version, String signal, byte[] json, boolean strict) {
+    WorkflowType<?, ?> workflow = capabilities.format() < Format.FOURTH ? null : types.find(workflowType, version);
+    Type declared = workflow == null ? null : Runs.declaredSignalType(workflow, signal);
+    Type type = workflow == null || declared != null ? declared : types.seenMessageType(workflowType, version, signal, false);
+    if (type == null) {
+      return false;
+    }
+    try {
+      if (strict) {
+        Payloads.ofRequests().checkFields("a signal", type, json);
+      }
+      var _ = Payloads.ofRequests().decode("a signal", type, json);
+      return true;
+    } catch (PayloadException unreadable) {
+      return false;
+    }
   }
 
   /** Whether the run itself checks the payload for unknown fields. That requires format 3 on every member. */
@@ -286,14 +312,18 @@ final class Commands {
       checkName("the name of a signal or update", again.signal());
     }
     checkSize(again.signal(), json);
+    boolean replacesExisting = existing != null && replacesFinishedRun(again, existing);
+    Command.Start start = start(again.start(), existing, replacesExisting);
+    int version = existing == null || replacesExisting ? start.version() : existing.version();
     return new Command.StartWithOptions(
-        start(again.start(), existing, existing != null && replacesFinishedRun(again, existing)),
+        start,
         again.requestId(),
         again.reuse(),
         again.signal(),
         again.signal().isEmpty() ? json : sealSignal(json),
         isStrictEnabled(again.strict() && !again.signal().isEmpty()),
-        again.queue());
+        again.queue(),
+        !again.signal().isEmpty() && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()));
   }
 
   /**
@@ -382,7 +412,10 @@ final class Commands {
     }
   }
 
-  /** Decodes and re-encodes the input with the workflow's input type, so that equal inputs have equal bytes. */
+  /**
+   * Returns the input to store. It is decoded and encoded again, so that equal inputs have equal bytes, unless that
+   * would drop properties that another build may need.
+   */
   private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input) {
     byte[] inputJson = decrypt("the input for workflow type " + type.name(), input);
     int max = config.limits().maxPayloadBytes();
@@ -390,26 +423,29 @@ final class Commands {
       throw new LimitExceededException(
           "the input has " + inputJson.length + " bytes, more than the " + max + " that a payload may have");
     }
-    String what = "the input for workflow type " + type.name();
-    byte[] canonical;
-    try {
-      Object value = Payloads.ofRequests().decode(what, type.inputType(), inputJson);
-      canonical = Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
-    } catch (PayloadException malformed) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
-    }
+    byte[] canonical = reencodeInput(type, inputJson);
     if (canonical.length > max) {
       // A short input can exceed the limit once its default values are written out.
       throw new LimitExceededException(
           "the input has " + canonical.length + " bytes as " + type.name() + " writes it, more than the " + max
               + " that a payload may have");
     }
-    return canonical;
+    return UnknownProperties.of(inputJson, canonical).isEmpty() ? canonical : inputJson;
+  }
+
+  private byte[] reencodeInput(WorkflowType<?, ?> type, byte[] json) {
+    String what = "the input for workflow type " + type.name();
+    try {
+      Object value = Payloads.ofRequests().decode(what, type.inputType(), json);
+      return Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
+    } catch (PayloadException malformed) {
+      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+    }
   }
 
   /**
    * Compares a stored input with a canonical one. The stored input is canonicalized again, because the input class may
-   * have gained fields since it was written.
+   * have gained fields since it was written. The stored input may have further properties that this build does not know.
    */
   private boolean isSameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
     byte[] before;
@@ -421,7 +457,9 @@ final class Commands {
           RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
     }
     try {
-      return Arrays.equals(canonicalizeInput(type, before), json);
+      byte[] canonical = reencodeInput(type, json);
+      return Arrays.equals(reencodeInput(type, before), canonical)
+          && UnknownProperties.of(before, canonical).containsAll(UnknownProperties.of(json, canonical));
     } catch (RaftoralException unreadable) {
       return false;
     }
@@ -517,14 +555,16 @@ final class Commands {
    * it uses an old key. An input that can no longer be decrypted is overwritten.
    */
   private byte[] replacementInput(WorkflowType<?, ?> type, byte[] stored, byte[] json) {
+    byte[] before;
     byte[] resealed;
     try {
-      var _ = config.envelopes().open("the input of the schedule", stored);
+      before = config.envelopes().open("the input of the schedule", stored);
       resealed = config.envelopes().resealInput(stored);
     } catch (PayloadException withoutKey) {
       return sealInput(json);
     }
-    return isSameInput(type, resealed, json) ? resealed : sealInput(json);
+    // Compared in both directions, because the replacement may remove a property that this build does not know.
+    return isSameInput(type, resealed, json) && isSameInput(type, json, before) ? resealed : sealInput(json);
   }
 
   private Command changeSchedule(ChangeSchedule change) {

@@ -20,6 +20,7 @@ import io.raftoral.workflow.engine.replica.RunMemory;
  * @param overloaded whether starts are rejected because running work recently lacked capacity or disks are full
  * @param refusedStarts the number of starts rejected because of overload since the node started
  * @param divergences the number of mismatches between workflow code and a journal since the node started
+ * @param toleratedDifferences the number of harmless differences from the entries of other builds since the node started
  * @param share the fraction of all slots that this node owns, from 0 to 1
  * @param receivedSlots the number of slots received from other nodes since the node started
  * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is the leader
@@ -45,6 +46,7 @@ public record EngineStatus(
     boolean overloaded,
     long refusedStarts,
     long divergences,
+    long toleratedDifferences,
     double share,
     long receivedSlots,
     int failingSchedules,

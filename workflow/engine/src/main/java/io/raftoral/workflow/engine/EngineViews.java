@@ -399,6 +399,12 @@ public final class EngineViews {
         config.node(), head.status().ended() ? RunReplica.State.ENDED : RunReplica.State.ASLEEP, null, List.of(), position);
   }
 
+  /** Whether this node's replica of a run is still replaying the journal, so that its state is not final yet. */
+  public boolean isReplaying(String id) {
+    RunInfo info = reader.info(id);
+    return info != null && boundRuns().isReplaying(info.run());
+  }
+
   /** Like {@link #replica}, but includes the run's threads if the run is active on this node. */
   public RunReplica replicaWithThreads(String id) {
     RunReplica replica = replica(id);

@@ -376,6 +376,7 @@ public final class WorkflowEngine implements StateMachine {
         requests.isOverloaded(),
         requests.refusedStarts(),
         bound == null ? 0 : bound.divergenceCount(),
+        bound == null ? 0 : bound.toleratedDifferenceCount(),
         bound == null ? 0 : components().ownership.share(),
         bound == null ? 0 : components().ownership.receivedSlots(),
         bound == null ? 0 : components().scheduler.failingCount(),

@@ -386,6 +386,9 @@ public final class RaftoralMetrics implements MeterBinder {
     to.counter(
         "raftoral.engine.divergences", "Mismatches between workflow code and the journal on this node",
         now -> now.engine().divergences());
+    to.counter(
+        "raftoral.engine.differences.tolerated", "Harmless differences from journal entries that another build wrote",
+        now -> now.engine().toleratedDifferences());
     to.register(
         "raftoral.engine.divergences.last", "seconds", "Time since the last divergence", Tags.empty(),
         RaftoralMetrics::secondsSinceDivergence);

@@ -30,11 +30,17 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
+  /** A request for a replica's state waits up to a second for its replay. Other nodes wait three for the response. */
+  private static final int MAX_REPLAY_CHECKS = 50;
+
+  private static final long REPLAY_CHECK_NANOS = 20_000_000;
+
   /** How long the first workflow starts in a new cluster wait for members that are down. */
   private static final long DOWN_MEMBER_TIMEOUT_MS = 1_000;
 
@@ -299,11 +305,22 @@ final class EngineReplica implements Replica {
   @Override
   public RunReplica replica(Request.Replicas asked) {
     String id = asked.workflowId();
-    return switch (asked.decision(members.self().name())) {
-      case NONE -> asked.threads() ? engine.views().replicaWithThreads(id) : engine.views().replica(id);
-      case RETRY -> engine.views().resolveBlocked(id, true);
-      case SKIP -> engine.views().resolveBlocked(id, false);
-    };
+    if (asked.threads()) {
+      return engine.views().replicaWithThreads(id);
+    }
+    Request.Replicas.Decision decision = asked.decision(members.self().name());
+    if (decision != Request.Replicas.Decision.NONE) {
+      var _ = engine.views().resolveBlocked(id, decision == Request.Replicas.Decision.RETRY);
+    }
+    awaitReplay(id);
+    return engine.views().replica(id);
+  }
+
+  /** A replica that was just rebuilt or restarted looks healthy until its replay reaches the problem again. */
+  private void awaitReplay(String id) {
+    for (int checks = 0; checks < MAX_REPLAY_CHECKS && engine.views().isReplaying(id); checks++) {
+      LockSupport.parkNanos(REPLAY_CHECK_NANOS);
+    }
   }
 
   @Override

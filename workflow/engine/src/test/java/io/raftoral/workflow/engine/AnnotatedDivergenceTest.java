@@ -39,7 +39,13 @@ class AnnotatedDivergenceTest {
         }
         case "list" -> list.add(drawn);
         case "map" -> map.put("drawn", drawn);
-        case "sleep" -> Workflow.sleep(Duration.ofSeconds(drawn));
+        case "sleep" -> {
+          if (drawn % 2 == 0) {
+            Workflow.sleep(Duration.ofSeconds(1));
+          } else {
+            Workflow.now();
+          }
+        }
         case "compute" -> Workflow.compute("compute" + drawn, Integer.class, () -> 1);
         case "effect" -> {
           if (drawn % 2 == 0) {

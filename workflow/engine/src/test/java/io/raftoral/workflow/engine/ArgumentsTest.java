@@ -151,10 +151,10 @@ class ArgumentsTest {
   }
 
   @Test
-  void whereWorkflowsHaveOwnersTheOthersStop() {
+  void withOwnersADifferenceIsReportedAndNoReplicaBlocks() {
     TestCluster three = run(cluster().share().open(), "number");
     assertThat(three.describe(1, "w").divergences()).hasSize(2);
-    assertThat(three.node(1).blocked.size() + three.node(2).blocked.size() + three.node(3).blocked.size()).isEqualTo(2);
+    assertThat(three.node(1).blocked.size() + three.node(2).blocked.size() + three.node(3).blocked.size()).isZero();
   }
 
   @ParameterizedTest

@@ -61,7 +61,7 @@ class ChangedCodeTest {
         change("an effect less", (context, input) -> effect(context, "mail"), (context, input) -> "", "pack"),
         change("another effect", (context, input) -> effect(context, "mail"), (context, input) -> effect(context, "sms"), "sms"),
         change("another value", (context, input) -> assigns(context, "new"), (context, input) -> assigns(context, "open"), "status"),
-        change("another time", (context, input) -> waits(context, 1), (context, input) -> waits(context, 2), "change-2"),
+        change("a sleep for a clock read", (context, input) -> context.now() + " ", (context, input) -> waits(context, 2), "change-2"),
         change(
             "a place that has changed before",
             (context, input) -> context.changed("sms") ? effect(context, "mail") : "",

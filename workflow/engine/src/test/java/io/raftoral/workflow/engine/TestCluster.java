@@ -17,6 +17,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +76,9 @@ final class TestCluster {
 
   /** The first node's connections to the second one are refused: {@code from * 10 + to}. */
   final Set<Integer> refusing = new TreeSet<>();
+
+  /** The fingerprints that nodes announce for their types. Lambdas of one class share theirs by default. */
+  ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodePrint.of(type.code());
 
   /** One node of it. */
   final class TestNode {
@@ -125,7 +130,7 @@ final class TestCluster {
         config = config.withSharing(new EngineConfig.Sharing(true, new Holder(id, ++lives), ELECTION_MS, labels));
         group.quorum(true);
       }
-      WorkflowEngine opened = new WorkflowEngine(config, registered, store, runtime, new Recorder());
+      WorkflowEngine opened = new WorkflowEngine(config, registered, store, runtime, new Recorder(), fingerprints);
       opened.peerChannel((to, request) -> ask(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();

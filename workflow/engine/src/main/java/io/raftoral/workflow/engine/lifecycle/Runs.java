@@ -512,6 +512,17 @@ public final class Runs {
     return watchdog.divergenceCount();
   }
 
+  /** Returns how many harmless differences from other builds' entries were replayed since the node started. */
+  public long toleratedDifferenceCount() {
+    return watchdog.toleratedDifferenceCount();
+  }
+
+  /** Whether a thread of the local replica is still working through the journal, so that it may yet block. */
+  public boolean isReplaying(long run) {
+    RunHost host = hosts.get(run);
+    return host != null && host.isReplaying();
+  }
+
   /** Returns the problem that prevents the local replica of a run from continuing, or null. */
   public @Nullable RunProblem problem(long run) {
     RunHost host = hosts.get(run);

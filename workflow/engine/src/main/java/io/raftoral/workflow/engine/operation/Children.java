@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -50,9 +51,10 @@ final class Children {
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunContext.toException(what, tooLarge);
     }
+    TypedValue typed = new TypedValue(context.payloads(), type.inputType(), input);
     ChildStart start =
         new ChildStart(id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
-    Outcome outcome = context.branch().perform(new Operation.StartChild(start), () -> decideStart(start));
+    Outcome outcome = context.branch().perform(new Operation.StartChild(start, typed), () -> decideStart(start, typed));
     if (outcome instanceof Outcome.ChildEnded refused && refused.result() instanceof Result.Failure why) {
       throw new RefusedException(
           why.isA(ID_IN_USE)
@@ -73,7 +75,7 @@ final class Children {
    * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
    * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
    */
-  private Outcome decideStart(ChildStart start) {
+  private Outcome decideStart(ChildStart start, TypedValue input) {
     ClusterCapabilities capabilities = context.services().capabilities();
     int version = capabilities.resolveVersion(start.type(), start.version());
     if (version == ClusterCapabilities.NONE) {
@@ -90,7 +92,7 @@ final class Children {
       return new Outcome.ChildEnded(
           start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
     }
-    String other = context.info().format() == Format.FIRST ? null : findConflict(start);
+    String other = context.info().format() == Format.FIRST ? null : findConflict(start, input);
     if (other != null) {
       String message =
           "child \"" + start.workflowId() + "\" was not started: this run has started a child of that id with another "
@@ -118,7 +120,7 @@ final class Children {
    * null if there is no such child or the start is identical. Runs of the first format skip this check and get the
    * first child's result.
    */
-  private @Nullable String findConflict(ChildStart start) {
+  private @Nullable String findConflict(ChildStart start, TypedValue input) {
     StateReader reader = context.services().reader();
     ChildStart before;
     List<String> oldest;
@@ -137,18 +139,19 @@ final class Children {
     }
     RunInfo known = reader.info(start.workflowId());
     if (known == null) {
-      return before == null ? null : difference(start, before.type(), before.input());
+      return before == null ? null : difference(start, input, before.type(), before.input());
     }
     return known.origin().parent() == context.info().family() && !context.info().isRestartOfParentOf(known)
-        ? difference(start, known.type(), known.startInput())
+        ? difference(start, input, known.type(), known.startInput())
         : null;
   }
 
-  private @Nullable String difference(ChildStart start, String type, byte[] stored) {
+  private @Nullable String difference(ChildStart start, TypedValue input, String type, byte[] stored) {
     if (!start.type().equals(type)) {
       return "type";
     }
-    return Arrays.equals(start.input(), context.decrypt("the input of " + start.workflowId(), stored)) ? null : "input";
+    byte[] earlier = context.decrypt("the input of " + start.workflowId(), stored);
+    return Arrays.equals(start.input(), earlier) || input.differsOnlyInProperties(start.input(), earlier) ? null : "input";
   }
 
   private final class Child<O extends @Nullable Object> implements ChildWorkflow<O>, Branch.AwaitedEvent {
@@ -185,7 +188,7 @@ final class Children {
         throw failure.explain(
             new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
       }
-      return context.decodeOrThrow("child", id, resultType, known.result());
+      return new ResultCodec<O>(context, "child", id, resultType).decodeOrThrow(known.result());
     }
 
     /** Lets the parent collect the results of several finished children without a commit between them. */

@@ -12,6 +12,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.base.Texts;
@@ -19,6 +20,7 @@ import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchEffects;
+import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
@@ -26,9 +28,11 @@ import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TaskProtocol;
@@ -37,6 +41,7 @@ import java.lang.reflect.Type;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +67,7 @@ import org.slf4j.Logger;
  */
 final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
   /** The value of a timeout that is not set. */
-  static final long NO_LIMIT = Long.MAX_VALUE;
+  static final long NO_LIMIT = FailureHandling.NO_DEADLINE;
 
   /** The type of the failure recorded when a verifier has ruled out that the effect happened. */
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
@@ -263,7 +268,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       Result result = attempt.perform();
       Attempt next = result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
       if (next == null) {
-        T value = context.decodeOrThrow("effect", name, type, result);
+        if (result instanceof Result.Failure failure) {
+          checkRebuildable(attempt, failure);
+        }
+        T value = attempt.codec.decodeOrThrow(result);
         if (!attempt.ranHere) {
           runNoOp(value);
         }
@@ -275,11 +283,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   /** Waits for the backoff after a failed attempt and returns the next attempt, or null if there is no retry. */
   private @Nullable Attempt awaitNextAttempt(Attempt failed, Result.Failure failure) {
-    if (failed.number >= retry.maxAttempts() || !isRetryable(failure)) {
+    FailureHandling handling = recordedOrCurrentHandling(failed, failure);
+    if (!handling.allowsRetry()) {
       return null;
     }
-    long backoffMs = Math.max(addJitter(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position)), requestedDelayMs(failure));
-    if (failed.deadlineMs != NO_LIMIT && nowMs() + backoffMs >= failed.deadlineMs) {
+    long backoffMs = handling.backoffMs();
+    if (handling.deadlineMs() != FailureHandling.NO_DEADLINE && nowMs() + backoffMs >= handling.deadlineMs()) {
       return null;
     }
     String error = Texts.cut(failure.causes().replaceAll("\\s+", " "), RunActivity.MAX_ERROR);
@@ -287,6 +296,62 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     Operation.FailedAttempts failing = new Operation.FailedAttempts(failed.number, sinceMs, context.services().sealOrRedact(error));
     context.waits().awaitRetry(name, failing, context.setTimer(backoffMs));
     return new Attempt(failed, failing, failure.isA(RETURNED) ? failure : null);
+  }
+
+  /** A recorded decision stands, even if the retry policy has changed. Entries before format 4 record none. */
+  private FailureHandling recordedOrCurrentHandling(Attempt failed, Result.Failure failure) {
+    FailureHandling current = applyRetryPolicy(failed, failure, false);
+    FailureHandling recorded = failed.handling;
+    if (recorded == null) {
+      return current;
+    }
+    // Jitter depends on the run, so it differs for the entries that a restart has copied.
+    boolean sameBackoff = retry.jitter() > 0 || recorded.backoffMs() == current.backoffMs();
+    if (recorded.allowsRetry() != current.allowsRetry() || !sameBackoff || recorded.deadlineMs() != current.deadlineMs()) {
+      BranchJournal journal = context.branch().journal();
+      journal.onToleratedDifference(() -> Operation.nonDeterminism(journal.position(), describe(recorded), describe(current)));
+    }
+    return recorded;
+  }
+
+  private FailureHandling applyRetryPolicy(Attempt failed, Result.Failure failure, boolean rebuildable) {
+    if (failed.number >= retry.maxAttempts() || !isRetryable(failure)) {
+      return new FailureHandling(FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable);
+    }
+    long backoffMs = addJitter(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position));
+    return new FailureHandling(Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable);
+  }
+
+  private String describe(FailureHandling handling) {
+    return !handling.allowsRetry()
+        ? "no retry of effect " + name
+        : "a retry of effect " + name + " after " + handling.backoffMs() + " ms"
+            + (handling.deadlineMs() == FailureHandling.NO_DEADLINE ? "" : ", until " + Instant.ofEpochMilli(handling.deadlineMs()));
+  }
+
+  private boolean canRebuild(Result.Failure failure) {
+    return body instanceof ExceptionRebuilder rebuilder
+        && RunContext.toException("effect " + name, failure) instanceof SideEffectFailedException failed
+        && rebuilder.canRebuild(failed);
+  }
+
+  /**
+   * Blocks the replica if the code is about to receive another exception than the writer's code did, for example
+   * because its class was renamed. Catch blocks would no longer match it.
+   */
+  private void checkRebuildable(Attempt failed, Result.Failure failure) {
+    if (failed.ranHere || !(body instanceof ExceptionRebuilder rebuilder)) {
+      return;
+    }
+    UnreadableHistory history =
+        new UnreadableHistory(context, "the failure of effect " + name, failure.type() + " is missing or cannot be instantiated");
+    FailureHandling handling = failed.handling;
+    if (handling != null && handling.rebuildable() && !canRebuild(failure)) {
+      throw history.block();
+    }
+    if (handling == null && !failure.type().equals(RULED_OUT) && !rebuilder.hasClass(failure.type())) {
+      history.blockUnlessRecorded();
+    }
   }
 
   private long nowMs() {
@@ -380,6 +445,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** The exception that a signal handler threw during the attempt, if any. */
     private @Nullable Throwable handlerFailure;
 
+    private final ResultCodec<T> codec = new ResultCodec<>(context, "effect", name, type);
+
+    /** The recorded handling of the attempt's failure; null if there is none. */
+    private @Nullable FailureHandling handling;
+
     private boolean ranHere;
 
     /** The body of a task, once the attempt has been offered to workers. */
@@ -436,6 +506,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               this::handleSignal);
       Outcome.EffectDone done = (Outcome.EffectDone) outcome;
       context.counts().add(done.counts());
+      handling = done.handling();
       if (handlerFailure != null) {
         throw Attempt.<RuntimeException>sneakyThrow(handlerFailure);
       }
@@ -665,13 +736,17 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       ArgumentPrints prints = number == 1 ? argumentPrints : null;
       RunCounts.AttemptCounts here = counts;
       Map<String, Long> counted = here == null || context.services().capabilities().format() < Format.THIRD ? Map.of() : here.own();
+      FailureHandling decided =
+          result instanceof Result.Failure failure && context.services().capabilities().format() >= Format.FOURTH
+              ? applyRetryPolicy(this, failure, canRebuild(failure))
+              : null;
       return new Outcome.EffectDone(
-          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), recordedInputJson, counted);
+          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), recordedInputJson, counted, decided);
     }
 
     /** Encodes a value for the journal. If that fails, returns a failure stating that the effect has happened. */
     private Result encodeResult(String what, @Nullable T value) {
-      Result result = context.encodeResult(what, type, value);
+      Result result = codec.encode(what, value);
       return result instanceof Result.Failure lost
           ? markNonRetryable(lost, "; the effect was carried out, and is not run again")
           : result;

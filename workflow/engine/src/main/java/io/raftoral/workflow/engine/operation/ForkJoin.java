@@ -237,6 +237,7 @@ final class ForkJoin {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
+      host.code().suspension().check(task.branch, thrown);
       task.thrown = thrown;
       result = context.toFailure(thrown);
     }

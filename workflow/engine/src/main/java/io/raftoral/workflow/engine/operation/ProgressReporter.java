@@ -164,7 +164,13 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   @SuppressWarnings("unchecked") // the value was read as this type
   private <P> Optional<P> read(Type type) {
     byte[] json = lastJson();
-    return json == null ? Optional.empty() : Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, json));
+    try {
+      return json == null ? Optional.empty() : Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, json));
+    } catch (PayloadException otherBuild) {
+      // Throwing would fail the effect, and with it the run, because of a deployment.
+      LOG.warn("{}; the effect restarts without its saved progress", context.services().redact(otherBuild).getMessage());
+      return Optional.empty();
+    }
   }
 
   /** Returns the latest progress as plain JSON, or null if there is none. */

@@ -18,9 +18,12 @@ import io.raftoral.workflow.engine.replica.Reencryption;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -39,6 +42,8 @@ public final class RunCode implements RunProgram {
   /** Null if the type is not registered on this node. */
   private final @Nullable WorkflowType<?, ?> type;
 
+  private final Suspension suspension;
+
   /** A large input, until the first incarnation takes it. Later ones read it from the store. */
   private volatile byte @Nullable [] firstInput;
 
@@ -47,6 +52,7 @@ public final class RunCode implements RunProgram {
     this.info = info.withoutLargeInput();
     firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
     type = services.capabilities().types().find(info.type(), info.version());
+    suspension = Suspension.of(type == null ? List.of() : type.suspendOn());
   }
 
   private static final String CHILD_HANDOVER_UNSUPPORTED = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
@@ -80,6 +86,11 @@ public final class RunCode implements RunProgram {
   }
 
   @Override
+  public Suspension suspension() {
+    return suspension;
+  }
+
+  @Override
   public Execution newExecution(Incarnation incarnation, RunHost host) {
     RunContext context = new RunContext(incarnation, host, services);
     return new Execution() {
@@ -105,8 +116,9 @@ public final class RunCode implements RunProgram {
       throw new IllegalStateException(missingCodeMessage());
     }
     Branch branch = context.branch();
-    Outcome.Ended end = run(type, context);
-    if (branch.journal().replayNext(new Operation.End(end)) == null) {
+    Operation.End operation = run(type, context);
+    if (branch.journal().replayNext(operation) == null) {
+      Outcome.Ended end = operation.end();
       if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {
         end = Outcome.Ended.of(Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
       }
@@ -131,10 +143,10 @@ public final class RunCode implements RunProgram {
 
   /** Executes the workflow code. Anything that it throws becomes the run's result. */
   @SuppressWarnings({"unchecked", "NullAway"}) // decode returns what the class says, or null for a type without input
-  private <I, O extends @Nullable Object> Outcome.Ended run(WorkflowType<I, O> known, RunContext context) {
+  private <I, O extends @Nullable Object> Operation.End run(WorkflowType<I, O> known, RunContext context) {
     try {
       Payloads payloads = Payloads.of(info.format());
-      I input = (I) decodeInput(known.inputType(), context.branch());
+      I input = (I) decodeInput(known.inputType(), context);
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
@@ -146,25 +158,46 @@ public final class RunCode implements RunProgram {
             "the result of " + info.workflowId() + " has " + json.length + " bytes, more than the " + max
                 + " that a payload may have");
       }
-      return Outcome.Ended.of(new Result.Value(json));
+      return new Operation.End(Outcome.Ended.of(new Result.Value(json)), new TypedValue(payloads, known.resultType(), result));
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
-      return Outcome.Ended.continued(next.input(), next.transfersChildren());
+      byte[] input = withUnknownProperties(next, known.inputType(), context.branch());
+      return new Operation.End(Outcome.Ended.continued(input, next.transfersChildren()), next.value());
     } catch (WorkflowCancelledException cancelled) {
       RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
-      return new Outcome.Ended(status, Result.Failure.of(cancelled));
+      return new Operation.End(new Outcome.Ended(status, Result.Failure.of(cancelled)), null);
     } catch (Throwable thrown) {
       // Includes errors such as stack overflows: a misbehaving workflow must fail only itself.
-      return Outcome.Ended.of(Result.Failure.of(thrown));
+      suspension.check(context.branch(), thrown);
+      return new Operation.End(Outcome.Ended.of(Result.Failure.of(thrown)), null);
     }
   }
 
-  private @Nullable Object decodeInput(Type inputType, Branch branch) {
-    String what = "the input of " + info.workflowId();
+  /**
+   * Returns the next run's input with the properties of this run's input that only another build knows. Runs of older
+   * formats drop them, because replicas of older releases would compute a different input.
+   */
+  private byte[] withUnknownProperties(ContinueAsNew next, Type inputType, Branch branch) {
+    if (info.format() < Format.FOURTH || !next.value().type().equals(inputType)) {
+      return next.input();
+    }
+    byte[] merged = UnknownProperties.carryOver(next.value().payloads(), inputType, readInput(branch), next.input());
+    return merged.length <= services.config().limits().maxPayloadBytes() ? merged : next.input();
+  }
+
+  private @Nullable Object decodeInput(Type inputType, RunContext context) {
+    byte[] json = readInput(context.branch());
+    try {
+      return context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+    } catch (PayloadException unreadable) {
+      throw new UnreadableHistory(context, "the run's input", unreadable.getMessage()).block();
+    }
+  }
+
+  private byte[] readInput(Branch branch) {
     byte[] stored = takeInput(branch.incarnation());
-    byte[] json = branch.withCodec(() -> services.config().envelopes().open(what, stored));
-    return Payloads.of(info.format()).decode(what, inputType, json);
+    return branch.withCodec(() -> services.config().envelopes().open("the input of " + info.workflowId(), stored));
   }
 
   private byte[] takeInput(Incarnation incarnation) {

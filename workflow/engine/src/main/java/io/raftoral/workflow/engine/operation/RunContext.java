@@ -6,7 +6,6 @@ import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.LimitExceededException;
-import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
@@ -20,10 +19,12 @@ import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.engine.replica.EffectLookahead;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -31,6 +32,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -328,11 +330,12 @@ public final class RunContext implements RunOfFormat {
       throw new IllegalStateException("only the main branch of " + info.workflowId() + " can continue as a new run");
     }
     String what = "the input with which " + info.workflowId() + " continues";
-    byte[] json = payloads.encodeStable(what, incarnation.host().code().nextInputType(input), input);
+    Type type = incarnation.host().code().nextInputType(input);
+    byte[] json = payloads.encodeStable(what, type, input);
     if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw toException(what, tooLarge);
     }
-    throw new ContinueAsNew(json, options.children());
+    throw new ContinueAsNew(json, new TypedValue(payloads, type, input), options.children());
   }
 
   // ---------------------------------------------------------------------------------------- determinism
@@ -384,6 +387,7 @@ public final class RunContext implements RunOfFormat {
 
   private <T extends @Nullable Object> T performCompute(String name, Type type, Supplier<T> computation) {
     checkName("computation", name);
+    ResultCodec<T> codec = new ResultCodec<>(this, "computation", name, type);
     Outcome outcome =
         branch().perform(
             new Operation.Compute(name),
@@ -391,7 +395,7 @@ public final class RunContext implements RunOfFormat {
               Result result;
               try {
                 T value = computation.get();
-                result = encodeResult("what computation " + name + " returned", type, value);
+                result = codec.encode("what computation " + name + " returned", value);
               } catch (Throwable thrown) {
                 // Record errors too: otherwise only the active replica would throw, and all others would diverge.
                 result = logFailure("computation " + name, thrown);
@@ -399,7 +403,7 @@ public final class RunContext implements RunOfFormat {
               return new Outcome.Computed(name, result);
             });
     if (outcome instanceof Outcome.Computed computed) {
-      return decodeOrThrow("computation", name, type, computed.result());
+      return codec.decodeOrThrow(computed.result());
     }
     throw new IllegalStateException("not the outcome of a computation: " + outcome);
   }
@@ -424,6 +428,17 @@ public final class RunContext implements RunOfFormat {
     branch.scope().putVersion(changeId, version);
     services.changeListener().onChangeReached(changeId, version);
     return version;
+  }
+
+  @Override
+  public boolean nextEffectIs(String name) {
+    checkName("effect", name);
+    Branch branch = branch();
+    branch.scope().checkNotNested();
+    if (branch.scope().runningHandler != null) {
+      throw new IllegalStateException("nextEffectIs was called in a handler, which cannot call side effects");
+    }
+    return EffectLookahead.nextEffectIs(branch, name);
   }
 
   @Override
@@ -491,19 +506,13 @@ public final class RunContext implements RunOfFormat {
     return info.format();
   }
 
-  /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // written as T; null only if T may be
-  <T extends @Nullable Object> T decodeOrThrow(String kind, String name, Type type, Result result) {
-    return switch (result) {
-      case Result.Value v -> {
-        incarnation.chargeJsonBytes(v.json().length);
-        yield (T) payloads.decode(() -> "the outcome of " + kind + " " + name, type, v.json());
-      }
-      case Result.Failure f -> throw toException(kind + " " + name, f);
-      case Result.Unknown u ->
-          throw new OutcomeUnknownException(
-              kind + " " + name + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
-    };
+  @Override
+  public void onFailureRebuilt(Throwable rebuilt) {
+    suspension().exempt(rebuilt);
+  }
+
+  Suspension suspension() {
+    return incarnation.host().code().suspension();
   }
 
   /** Converts a recorded failure to an exception. Limit and payload exceptions keep their type; others are wrapped. */

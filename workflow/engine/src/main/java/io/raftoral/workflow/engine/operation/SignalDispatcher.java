@@ -8,6 +8,8 @@ import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -93,6 +95,7 @@ final class SignalDispatcher {
       throw new IllegalStateException("no handler is registered for " + entry.name());
     }
     Result result;
+    TypedValue returned = null;
     scope.runningHandler = entry.name();
     try {
       Object argument = deliver(entry, handler.argument());
@@ -100,6 +103,7 @@ final class SignalDispatcher {
         handler.validator().accept(argument);
       }
       Object made = handler.code().apply(argument);
+      returned = new TypedValue(context.payloads(), handler.result(), made);
       result = context.encodeResult("the answer to update " + entry.name(), handler.result(), made);
       if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
         // Must not be mistaken for a rejection: the handler's changes remain.
@@ -116,6 +120,7 @@ final class SignalDispatcher {
       result = context.toFailure(malformed);
     } catch (Throwable thrown) {
       if (!entry.update()) {
+        context.suspension().checkHandler(context.branch(), thrown);
         throw thrown;
       }
       result = context.toFailure(thrown);
@@ -125,7 +130,7 @@ final class SignalDispatcher {
     if (entry.update()) {
       Result answer = result;
       context.branch().perform(
-          new Operation.UpdateResponse(entry.requestId(), answer),
+          new Operation.UpdateResponse(entry.requestId(), answer, returned),
           () -> {
             if (answer instanceof Result.Failure failure) {
               context.services().logRejection("update " + entry.name() + " of " + context.info().workflowId(), failure);
@@ -138,15 +143,18 @@ final class SignalDispatcher {
   /**
    * Returns the outcome of taking a signal or update from the inbox. Client input must not fail the run, so a signal
    * that cannot be decoded is consumed and ignored. The active replica records the error, so that all replicas agree
-   * and operators can find it.
+   * and operators can find it. A signal that another build has validated stays in the inbox, and blocks the replica.
    *
    * @param type the type to which the value will be decoded
    */
   Outcome.Received receivedOutcome(InboxEntry entry, Type type) {
     if (!entry.update()) {
       try {
-        var _ = decode(entry, type);
+        var _ = decode(entry, type, entry.strict() && !entry.validated());
       } catch (PayloadException malformed) {
+        if (entry.validated() && mayBeFromAnotherBuild()) {
+          throw new UnreadableHistory(context, "the pending signal " + entry.name(), malformed.getMessage()).block();
+        }
         LOG.warn(
             "signal {} of {} is ignored: {}",
             entry.name(),
@@ -163,6 +171,13 @@ final class SignalDispatcher {
     return new Outcome.Received(entry);
   }
 
+  /** Without a deployment, a validated signal is unreadable only if the code receives its name with several types. */
+  private boolean mayBeFromAnotherBuild() {
+    RunInfo run = context.info();
+    return run.origin().previous() != RunInfo.Origin.NO_RUN
+        || !context.services().capabilities().deployments().wasWrittenByThisCode(run, run.startedMs());
+  }
+
   /** Returns the argument type of the entry's handler, or {@code Object} if it has none. */
   Type handlerArgumentType(InboxEntry entry) {
     BranchScope.Handler handler = context.branch().scope().handler(entry.name());
@@ -172,13 +187,21 @@ final class SignalDispatcher {
   /** Decodes a value for the workflow's code, which may keep it. */
   @Nullable Object deliver(InboxEntry entry, Type type) {
     context.branch().incarnation().chargeJsonBytes(entry.value().length);
-    return decode(entry, type);
+    if (entry.update() || context.info().format() == Format.FIRST) {
+      // The journal does not say whether the writer could decode these.
+      return decode(entry, type, entry.strict());
+    }
+    try {
+      return decode(entry, type, false);
+    } catch (PayloadException unreadable) {
+      throw new UnreadableHistory(context, "the received signal " + entry.name(), unreadable.getMessage()).block();
+    }
   }
 
-  private @Nullable Object decode(InboxEntry entry, Type type) {
+  private @Nullable Object decode(InboxEntry entry, Type type, boolean strict) {
     String what = "the value of signal " + entry.name();
     byte[] json = context.decrypt(what, entry.value());
-    if (entry.strict()) {
+    if (strict) {
       context.payloads().checkFields(what, type, json);
     }
     return context.payloads().decode(what, type, json);

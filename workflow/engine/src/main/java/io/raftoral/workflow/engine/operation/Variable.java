@@ -5,6 +5,7 @@ import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -87,7 +88,8 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
             .encodeStable(what + " of " + context.info().workflowId(), encodingType(), changed);
     Outcome outcome =
         owner.perform(
-            new Operation.Assign(name, json), () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
+            new Operation.Assign(name, json, new TypedValue(context.payloads(), encodingType(), changed)),
+            () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
     if (outcome instanceof Outcome.Assigned assigned && assigned.result() instanceof Result.Failure refused) {
       throw RunContext.toException(what, refused);
     }

@@ -14,10 +14,12 @@ import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +78,7 @@ public final class BranchJournal {
   private final Branch branch;
   private final RunHost host;
   private final RunServices services;
+  private final BranchBlocker blocker;
 
   /**
    * The base if no entry was read. It is passed in because the fork of a branch that this incarnation forked may not
@@ -143,6 +146,9 @@ public final class BranchJournal {
   private long position;
   private long lastOutcomeMs;
 
+  /** When the entry that was replayed last was first applied, on the group's clock. */
+  private long replayedEntryMs;
+
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
   private volatile Branch.@Nullable AwaitedEvent awaited;
 
@@ -156,6 +162,7 @@ public final class BranchJournal {
     this.branch = branch;
     this.host = host;
     this.services = services;
+    blocker = new BranchBlocker(branch);
     this.head = head;
     this.emptyBase = emptyBase;
     lastOutcomeMs = startedMs;
@@ -271,6 +278,7 @@ public final class BranchJournal {
   private boolean awaitEntryOrActive(boolean activate) {
     branch.incarnation().checkAlive();
     if (hasBeenActive()) {
+      blocker.checkMayContinue();
       return false;
     }
     if (readAhead.isEmpty()) {
@@ -280,6 +288,9 @@ public final class BranchJournal {
         host.closeAndDiscard();
         throw new Incarnation.ThreadDiscarded("the run was removed");
       }
+    }
+    if (readAhead.isEmpty()) {
+      blocker.checkMayContinue();
     }
     return !readAhead.isEmpty();
   }
@@ -300,24 +311,10 @@ public final class BranchJournal {
   private Outcome replayEntry(Operation operation) {
     JournalEntry stored = readAhead.getFirst();
     JournalEntry entry = new JournalEntry(stored.position(), stored.author(), stored.timeMs(), unseal(stored.outcome()), stored.sizeBytes());
-    boolean matches = operation.matches(entry.outcome());
-    RunProblem problem = matches
-        ? operation.argumentDivergence(entry, services::sealOrRedact)
-        : operation.divergence(entry, id -> branch.scope().version(id) != null, services::sealOrRedact);
-    if (problem != null) {
-      // Earlier releases, which have no owners, do not block a replica for differing arguments.
-      boolean stops = !matches || services.ownership().owners().isInEffect();
-      try (ShortLock _ = host.hold()) {
-        branch.incarnation().checkAlive();
-        if (stops) {
-          host.block(problem);
-        } else {
-          host.blockage().reportNonBlockingDivergence(problem);
-        }
-      }
-      if (stops) {
-        throw new Incarnation.ThreadDiscarded(problem.message());
-      }
+    replayedEntryMs = entry.timeMs();
+    compare(operation, entry);
+    if (!(entry.outcome() instanceof Outcome.Received) && branch.scope().runningHandler == null) {
+      blocker.onStepMatched();
     }
     // Entries that a restart carried over are older than the run.
     lastOutcomeMs = Math.max(lastOutcomeMs, readAhead.removeFirst().timeMs());
@@ -325,6 +322,58 @@ public final class BranchJournal {
     branch.markProgress();
     branch.incarnation().countPosition();
     return entry.outcome();
+  }
+
+  /** Blocks the replica if the operation is incompatible with the entry, and reports a difference that is not. */
+  private void compare(Operation operation, JournalEntry entry) {
+    if (operation.matches(entry.outcome())) {
+      RunProblem arguments = operation.argumentDivergence(entry, services::sealOrRedact);
+      if (arguments != null) {
+        reportNonBlocking(arguments);
+      }
+    } else if (operation.tolerates(entry.outcome())) {
+      onToleratedDifference(
+          () ->
+              Operation.nonDeterminism(
+                  entry.position(),
+                  Operation.describe(entry.outcome(), services::sealOrRedact),
+                  operation.describe(services::sealOrRedact)));
+    } else {
+      throw blocker.block(
+          blocker.rootCause(operation.divergence(entry, id -> branch.scope().version(id) != null, services::sealOrRedact)));
+    }
+  }
+
+  /**
+   * Accounts for a tolerated difference from the entry that was replayed last. It is a divergence if the same code
+   * wrote the entry; otherwise a deployment explains it.
+   */
+  public void onToleratedDifference(Supplier<RunProblem> divergence) {
+    if (mayBeWrittenByThisCode()) {
+      reportNonBlocking(divergence.get());
+    } else {
+      try (ShortLock _ = host.hold()) {
+        host.blockage().countToleratedDifference();
+      }
+    }
+  }
+
+  /** Older formats do not record deployments, so every difference is reported. */
+  private boolean mayBeWrittenByThisCode() {
+    return services.capabilities().format() < Format.FOURTH
+        || services.capabilities().deployments().wasWrittenByThisCode(host.info(), replayedEntryMs);
+  }
+
+  private void reportNonBlocking(RunProblem divergence) {
+    try (ShortLock _ = host.hold()) {
+      branch.incarnation().checkAlive();
+      host.blockage().reportNonBlockingDivergence(divergence);
+    }
+  }
+
+  /** Blocks the replica for reasons other than a mismatch with the journal. */
+  public BranchBlocker blocker() {
+    return blocker;
   }
 
   /** Appends the outcome of the next position. Waits for it to commit only if too many outcomes are unconfirmed. */
@@ -484,7 +533,7 @@ public final class BranchJournal {
     return may;
   }
 
-  private boolean lockAndTryActivate() {
+  boolean lockAndTryActivate() {
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       return tryActivate();

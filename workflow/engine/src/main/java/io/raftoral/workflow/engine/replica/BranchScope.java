@@ -245,6 +245,7 @@ public final class BranchScope {
     } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
+      suspendIfListed(failed);
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
       try {
@@ -266,6 +267,7 @@ public final class BranchScope {
       } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
         throw engine;
       } catch (Throwable failed) {
+        suspendIfListed(failed);
         // Continue with the remaining compensations, and report the original failure.
         if (failed != why) {
           why.addSuppressed(failed);
@@ -276,6 +278,10 @@ public final class BranchScope {
         }
       }
     }
+  }
+
+  private void suspendIfListed(Throwable thrown) {
+    host.code().suspension().check(branch, thrown);
   }
 
   private boolean isCompensating() {

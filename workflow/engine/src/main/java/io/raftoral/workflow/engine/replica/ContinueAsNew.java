@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.payload.TypedValue;
+
 /** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
 public final class ContinueAsNew extends Error {
   private static final long serialVersionUID = 1L;
@@ -7,17 +9,25 @@ public final class ContinueAsNew extends Error {
   /** The new run's input, as JSON. */
   private final transient byte[] input;
 
+  private final transient TypedValue value;
+
   /** Whether the new run takes over this run's children. */
   private final boolean transferChildren;
 
-  public ContinueAsNew(byte[] input, boolean children) {
+  public ContinueAsNew(byte[] input, TypedValue value, boolean children) {
     super("the workflow continues as a new run", null, false, false);
     this.input = input;
+    this.value = value;
     this.transferChildren = children;
   }
 
   public byte[] input() {
     return input;
+  }
+
+  /** The value that {@link #input} encodes. */
+  public TypedValue value() {
+    return value;
   }
 
   public boolean transfersChildren() {

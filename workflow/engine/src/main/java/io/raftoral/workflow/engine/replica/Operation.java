@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Result;
 import java.util.Arrays;
 import java.util.List;
@@ -78,6 +79,52 @@ public sealed interface Operation {
                   // The active node failed the run because not all members supported handing over children yet.
                   || e.end.transfersChildren() && r.status() == RunStatus.FAILED);
     };
+  }
+
+  /**
+   * Whether an outcome that does not {@linkplain #matches match} may be replayed nevertheless: a timer has another
+   * duration, or a value has gained or lost properties. The code keeps the values that it computed, and the timer keeps
+   * its recorded deadline.
+   */
+  default boolean tolerates(Outcome recorded) {
+    return switch (this) {
+      case SetTimer _ -> recorded instanceof Outcome.TimerSet;
+      case Assign a ->
+          recorded instanceof Outcome.Assigned r
+              && r.variable().equals(a.variable)
+              && isEvolved(a.value, new Result.Value(a.json), r.result());
+      case UpdateResponse a ->
+          recorded instanceof Outcome.Answered r && r.requestId().equals(a.requestId) && isEvolved(a.value, a.result, r.result());
+      case StartChild c ->
+          recorded instanceof Outcome.ChildStarted r
+              && r.start().workflowId().equals(c.start.workflowId())
+              && r.start().type().equals(c.start.type())
+              && c.input.differsOnlyInProperties(c.start.input(), r.start().input());
+      case End e ->
+          recorded instanceof Outcome.Ended r
+              && r.status() == e.end.status()
+              && r.transfersChildren() == e.end.transfersChildren()
+              && isEvolved(e.value, e.end.result(), r.result());
+      default -> false;
+    };
+  }
+
+  private static boolean isEvolved(@Nullable TypedValue value, Result own, Result recorded) {
+    return value != null
+        && own instanceof Result.Value json
+        && recorded instanceof Result.Value other
+        && value.differsOnlyInProperties(json.json(), other.json());
+  }
+
+  /** Builds the report for a tolerated difference from an entry that the same code has written. */
+  static RunProblem nonDeterminism(long position, String expected, String actual) {
+    String line = ApplicationFrames.line();
+    String message =
+        "the replica diverged at position " + position + ": recorded is \"" + expected + "\", but the same code asks for \""
+            + actual + "\" at " + (line.isEmpty() ? "an unknown line" : line)
+            + "; the run continues as recorded. Either configuration has changed, or the code is not deterministic."
+            + " Read such values inside compute(...)";
+    return new RunProblem(RunProblem.Kind.DIVERGED, message, position, expected, actual, line, List.of());
   }
 
   private static boolean isHandledSignal(Set<String> signals, Outcome recorded) {
@@ -245,7 +292,7 @@ public sealed interface Operation {
   }
 
   /** Assigns a replicated variable. */
-  record Assign(String variable, byte[] json) implements Operation {
+  record Assign(String variable, byte[] json, TypedValue value) implements Operation {
     @Override
     public boolean equals(@Nullable Object other) {
       return other instanceof Assign that && variable.equals(that.variable) && Arrays.equals(json, that.json);
@@ -336,8 +383,8 @@ public sealed interface Operation {
   /** Checks for a signal without waiting. */
   record Poll(String signal) implements Operation {}
 
-  /** Responds to an update. */
-  record UpdateResponse(String requestId, Result result) implements Operation {}
+  /** Responds to an update. {@code value} is null if the handler threw. */
+  record UpdateResponse(String requestId, Result result, @Nullable TypedValue value) implements Operation {}
 
   /** Forks branches. */
   record Fork(Outcome.Join join, int children) implements Operation {}
@@ -353,7 +400,7 @@ public sealed interface Operation {
   record BranchEnd(Result result) implements Operation {}
 
   /** Starts a child workflow. */
-  record StartChild(ChildStart start) implements Operation {}
+  record StartChild(ChildStart start, TypedValue input) implements Operation {}
 
   /** Looks up or records which version of a code change the run uses. */
   record MarkVersion(String changeId) implements Operation {}
@@ -364,6 +411,6 @@ public sealed interface Operation {
   /** Generates a random UUID. */
   record GenerateUuid() implements Operation {}
 
-  /** Ends the run. */
-  record End(Outcome.Ended end) implements Operation {}
+  /** Ends the run. {@code value} is its result or the next run's input, and null if the code threw. */
+  record End(Outcome.Ended end, @Nullable TypedValue value) implements Operation {}
 }

@@ -627,6 +627,15 @@ public final class RunHost implements GuardedRun {
     blockage.block(problem);
   }
 
+  /** Whether a thread is still working through its journal. */
+  public boolean isReplaying() {
+    try (ShortLock _ = lock.hold()) {
+      return current != null
+          && current.branches().stream()
+              .anyMatch(branch -> !branch.isFinished() && branch.isRunning() && !branch.journal().hasBeenActive());
+    }
+  }
+
   /** Whether the replica is blocked and its run is still open. */
   boolean isBlockedAndOpen() {
     try (ShortLock _ = lock.hold()) {

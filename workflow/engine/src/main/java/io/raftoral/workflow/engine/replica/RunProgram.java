@@ -26,6 +26,9 @@ public interface RunProgram {
   /** The type's standby mode, which determines whether passive nodes run a shadow. */
   Standby standby();
 
+  /** Decides which exceptions block the run instead of failing it. */
+  Suspension suspension();
+
   /**
    * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
    */

@@ -1,0 +1,82 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes the result of one side effect, computation or child.
+ *
+ * <p>The writer decodes a value before it records it, and records a failure instead if it cannot. A recorded value
+ * that a replica cannot decode was therefore written by different code, and blocks the replica.
+ */
+final class ResultCodec<T extends @Nullable Object> {
+  private final RunContext context;
+  private final String kind;
+  private final String name;
+  private final Type type;
+
+  /** The result that {@link #encode} has verified, and its decoded value. */
+  private @Nullable Result verified;
+
+  private @Nullable Object verifiedValue;
+
+  /** Creates the codec; {@code kind} and {@code name} identify the operation in messages. */
+  ResultCodec(RunContext context, String kind, String name, Type type) {
+    this.context = context;
+    this.kind = kind;
+    this.name = name;
+    this.type = type;
+  }
+
+  /** Returns the result to record: the value, or a failure if it is too large or cannot be written and read back. */
+  Result encode(String what, @Nullable T value) {
+    Result result = context.encodeResult(what, type, value);
+    if (result instanceof Result.Value encoded) {
+      try {
+        verifiedValue = read(encoded);
+        verified = result;
+      } catch (Throwable unreadable) {
+        // Includes errors from the value's own code.
+        return context.toFailure(unreadable);
+      }
+    }
+    return result;
+  }
+
+  /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
+  @SuppressWarnings({"unchecked", "NullAway", "ReferenceEquality"}) // written as T; null only if T may be
+  T decodeOrThrow(Result result) {
+    return switch (result) {
+      case Result.Value value -> {
+        context.branch().incarnation().chargeJsonBytes(value.json().length);
+        yield (T) (result == verified ? verifiedValue : readOrBlock(value));
+      }
+      case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
+      case Result.Unknown _ ->
+          throw new OutcomeUnknownException(
+              kind + " " + name + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
+    };
+  }
+
+  private @Nullable Object read(Result.Value value) {
+    return context.payloads().decodeResult(() -> "the outcome of " + kind + " " + name, type, value.json());
+  }
+
+  private @Nullable Object readOrBlock(Result.Value value) {
+    try {
+      return read(value);
+    } catch (PayloadException unreadable) {
+      UnreadableHistory history = new UnreadableHistory(context, "the result of " + kind + " " + name, unreadable.getMessage());
+      if (context.info().format() >= Format.FOURTH) {
+        throw history.block();
+      }
+      // Releases before 0.4.0 recorded values that they could not decode, and passed this exception to the code.
+      history.blockUnlessRecorded();
+      throw unreadable;
+    }
+  }
+}

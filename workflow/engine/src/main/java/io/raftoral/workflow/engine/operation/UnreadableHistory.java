@@ -1,0 +1,38 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stored data that this node's code cannot read, although the code that wrote it could. It blocks the replica: as an
+ * exception it would fail or compensate a healthy run.
+ *
+ * @param what names the data, such as "the result of effect charge"
+ * @param reason why it cannot be read; may contain values
+ */
+record UnreadableHistory(RunContext context, String what, @Nullable String reason) {
+  /** Blocks the replica, and returns the error with which the caller must unwind. */
+  Incarnation.ThreadDiscarded block() {
+    return context.branch().journal().blocker().block(problem());
+  }
+
+  /** For entries that do not show whether their writer could read them: only the recorded steps may follow. */
+  void blockUnlessRecorded() {
+    context.branch().journal().blocker().blockUnlessRecorded(problem());
+  }
+
+  private RunProblem problem() {
+    Branch branch = context.branch();
+    String line = ApplicationFrames.line();
+    String message =
+        "this node's code cannot read " + what + (line.isEmpty() ? "" : ", at " + line) + " ("
+            + context.services().sealOrRedact(String.valueOf(reason))
+            + "); the run has not failed, and continues when code that can read it is deployed";
+    return new RunProblem(
+        RunProblem.Kind.DIVERGED, message, branch.journal().position(), what, "a type that cannot read it", line, List.of());
+  }
+}

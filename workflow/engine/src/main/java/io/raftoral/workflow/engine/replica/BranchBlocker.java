@@ -1,0 +1,74 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Blocks the replica when a branch's code must not continue, although no operation differs from the journal. Code that
+ * cannot replay a run may block it, but must never fail or compensate it (decision 0046). Confined to the branch's
+ * thread.
+ */
+public final class BranchBlocker {
+  /** How often a branch that is about to block checks whether the at-most-once effects of other branches have ended. */
+  private static final long EFFECT_CHECK_MS = 100;
+
+  private final Branch branch;
+
+  /** A problem that blocks the replica unless the journal shows that its writer continued in the same way. */
+  private @Nullable RunProblem deferred;
+
+  BranchBlocker(Branch branch) {
+    this.branch = branch;
+  }
+
+  /**
+   * Blocks the replica, and returns the error with which the caller must unwind. Outcomes are committed first, so that
+   * completed effects are not repeated. At-most-once effects in flight may finish, since their results would be lost.
+   */
+  public Incarnation.ThreadDiscarded block(RunProblem problem) {
+    Incarnation incarnation = branch.incarnation();
+    while (true) {
+      branch.journal().awaitOutputCommit();
+      try (ShortLock _ = incarnation.host().hold()) {
+        incarnation.checkAlive();
+        if (!incarnation.hasAtMostOnceInFlight()) {
+          incarnation.host().block(problem);
+          return new Incarnation.ThreadDiscarded(problem.message());
+        }
+      }
+      branch.pause(EFFECT_CHECK_MS);
+    }
+  }
+
+  /**
+   * Lets the code continue only along recorded steps. The replica blocks before the branch starts an effect or writes
+   * an entry, unless a recorded step matches first. Signal handling does not count, because it matches on any path.
+   */
+  public void blockUnlessRecorded(RunProblem problem) {
+    if (branch.journal().hasBeenActive()) {
+      throw block(problem);
+    }
+    if (deferred == null) {
+      deferred = problem;
+    }
+  }
+
+  /** Called when a recorded step other than signal handling has matched. */
+  void onStepMatched() {
+    deferred = null;
+  }
+
+  /** Called when the branch is at the end of its journal on the owner. */
+  void checkMayContinue() {
+    RunProblem problem = deferred;
+    if (problem != null) {
+      throw block(problem);
+    }
+  }
+
+  /** Returns the deferred problem, which is what led to a divergence, or else the divergence itself. */
+  RunProblem rootCause(RunProblem divergence) {
+    return deferred == null ? divergence : deferred;
+  }
+}

@@ -1,0 +1,132 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Implements one call of {@code nextEffectIs}: searches a branch's journal ahead of its thread, and records nothing. */
+public final class EffectLookahead {
+  private final Branch branch;
+  private final RunHost host;
+  private final String name;
+
+  /** The first position that has not been searched. */
+  private long next;
+
+  /**
+   * The only branch of the last fork, or null. An at-most-once effect runs in such a branch if the workflow has
+   * handlers.
+   */
+  private @Nullable BranchPath forked;
+
+  private BranchHead head;
+  private boolean owned;
+
+  private EffectLookahead(Branch branch, String name) {
+    this.branch = branch;
+    this.name = name;
+    host = branch.incarnation().host();
+    next = branch.journal().position() + 1;
+    try (ShortLock _ = host.hold()) {
+      head = branch.journal().head();
+    }
+  }
+
+  /** Returns whether the next recorded effect has this name. A shadow waits until the journal decides it. */
+  public static boolean nextEffectIs(Branch branch, String name) {
+    branch.incarnation().checkAlive();
+    return !branch.journal().hasBeenActive() && new EffectLookahead(branch, name).search();
+  }
+
+  private boolean search() {
+    while (true) {
+      branch.parkUntil(this::hasEntriesOrIsOwned, RunHead.NEVER, true);
+      branch.markProgress();
+      Boolean recorded = searchEntries();
+      if (recorded != null) {
+        return recorded;
+      }
+      if (owned) {
+        return answerAtEndOfJournal();
+      }
+    }
+  }
+
+  /** Reads both facts from the same applied state. */
+  private boolean hasEntriesOrIsOwned() {
+    head = branch.journal().head();
+    owned = isOwned();
+    return head.next() > next || owned;
+  }
+
+  private boolean isOwned() {
+    return host.isActive();
+  }
+
+  /** Returns the answer if the applied entries decide it, otherwise null. */
+  private @Nullable Boolean searchEntries() {
+    while (next < head.next()) {
+      for (JournalEntry entry : read(branch.path(), next, head.next())) {
+        next++;
+        Outcome outcome = entry.outcome();
+        if (outcome instanceof Outcome.Forked fork) {
+          forked = fork.children() == 1 ? branch.path().child(entry.position(), 0) : null;
+        }
+        Boolean answer = outcome instanceof Outcome.Joined ? searchFork() : answerFor(outcome);
+        if (answer != null) {
+          return answer;
+        }
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Boolean answerFor(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.EffectDone effect -> effect.name().equals(name);
+      case Outcome.Cancelled _, Outcome.LimitReached _, Outcome.Ended _, Outcome.BranchEnded _ -> Boolean.FALSE;
+      default -> null;
+    };
+  }
+
+  private @Nullable Boolean searchFork() {
+    BranchPath path = forked;
+    if (path == null) {
+      return null;
+    }
+    BranchHead forkHead = branch.services().reader().branch(host.info(), path);
+    if (forkHead.next() > 1) {
+      for (JournalEntry entry : read(path, 1, forkHead.next())) {
+        if (entry.outcome() instanceof Outcome.EffectDone effect) {
+          return effect.name().equals(name);
+        }
+      }
+    }
+    return forkHead.intent() == null ? null : Boolean.TRUE;
+  }
+
+  /**
+   * An intent does not name its effect. It counts as the named one: if another effect took its position, an
+   * at-most-once effect could run twice.
+   */
+  private boolean answerAtEndOfJournal() {
+    Boolean inFork = searchFork();
+    // An active incarnation is discarded if another owner takes over, who may answer differently.
+    var _ = branch.journal().lockAndTryActivate();
+    return inFork != null ? inFork : head.intent() != null;
+  }
+
+  private List<JournalEntry> read(BranchPath path, long from, long end) {
+    List<JournalEntry> entries = branch.services().reader().journal(host.info(), path, from, end, BranchJournal.READ_AHEAD);
+    if (entries.isEmpty()) {
+      host.closeAndDiscard();
+      throw new Incarnation.ThreadDiscarded("the run was removed");
+    }
+    return entries;
+  }
+}

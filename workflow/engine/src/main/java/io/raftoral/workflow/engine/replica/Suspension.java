@@ -1,0 +1,85 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.weave.Twin;
+import io.raftoral.workflow.wire.Result;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+
+/**
+ * Implements {@code suspendOn} for one run: a listed exception blocks the replica instead of failing or
+ * compensating the run. Nothing is recorded, so fixed code continues from the last step. Thread-safe.
+ */
+public final class Suspension {
+  private static final Suspension NONE = new Suspension(List.of());
+
+  private final List<Class<? extends Throwable>> types;
+
+  /** Exceptions that the journal explains: failures of effects, and those whose handling is already recorded. */
+  private final Set<Throwable> exempt = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+  private Suspension(List<Class<? extends Throwable>> types) {
+    this.types = types;
+  }
+
+  /** Returns a suspension for these exception classes and their subclasses. */
+  public static Suspension of(List<Class<? extends Throwable>> types) {
+    return types.isEmpty() ? NONE : new Suspension(types);
+  }
+
+  /** Exempts an exception that was rebuilt from a side effect's recorded failure. No deployment can change it. */
+  public void exempt(Throwable recordedFailure) {
+    if (!types.isEmpty()) {
+      exempt.add(recordedFailure);
+    }
+  }
+
+  /**
+   * Checks an exception that leaves a saga, a compensation, a branch or the entry method. If its consequences are
+   * already recorded, it propagates like any other exception from then on.
+   */
+  public void check(Branch branch, Throwable thrown) {
+    checkHandler(branch, thrown);
+    exempt(thrown);
+  }
+
+  /**
+   * Checks an exception that leaves a signal handler. It is checked again further up: the outcome of an effect in
+   * flight may follow in the journal, and does not show that the writer's handler failed too.
+   */
+  public void checkHandler(Branch branch, Throwable thrown) {
+    if (isListed(thrown) && !exempt.contains(thrown)) {
+      branch.journal().blocker().blockUnlessRecorded(problem(branch, thrown));
+    }
+  }
+
+  /** The engine's own exceptions report recorded outcomes, such as a cancellation or a failed child. */
+  private boolean isListed(Throwable thrown) {
+    if (types.isEmpty() || thrown instanceof RaftoralException) {
+      return false;
+    }
+    // Weaving copies the classes that are nested in a workflow class.
+    for (Class<?> type = thrown.getClass(); type != null; type = type.getSuperclass()) {
+      if (types.contains(Twin.original(type))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static RunProblem problem(Branch branch, Throwable thrown) {
+    Result.Failure failure = Result.Failure.of(thrown);
+    List<String> stack = failure.origin().lines();
+    String line = stack.isEmpty() ? "" : stack.getFirst();
+    String message =
+        "the workflow code threw " + failure.type()
+            + (failure.message().isEmpty() ? "" : ": " + branch.services().sealOrRedact(failure.message()))
+            + (line.isEmpty() ? "" : " at " + line)
+            + "; suspendOn lists this exception, so the run has not failed. Deploy a fix, or retry the run if the cause"
+            + " was temporary";
+    return new RunProblem(RunProblem.Kind.ENGINE_FAILURE, message, 0, "", "", line, stack);
+  }
+}

@@ -1,0 +1,100 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.DeployedCluster.IDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** {@code nextEffectIs} repairs a step that was deployed without a marker: runs with and without it finish. */
+class UnmarkedStepTest {
+  private final List<String> world = new ArrayList<>();
+
+  private Effect<Boolean> effect(WorkflowContext context, String name) {
+    return context.sideEffect(name, Boolean.class, call -> world.add(call.workflowId() + " " + name));
+  }
+
+  /** With a handler, an at-most-once effect is recorded in a branch of its own. */
+  private WorkflowType<String, String> order(Delivery delivery, Consumer<WorkflowContext> beforeCharge) {
+    return WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
+      context.onSignal("note", String.class, note -> {});
+      context.receive("pay", String.class);
+      beforeCharge.accept(context);
+      effect(context, "charge").withDelivery(delivery).call();
+      return context.receive("ship", String.class);
+    });
+  }
+
+  private void screenUnlessCharged(WorkflowContext context) {
+    if (!context.nextEffectIs("charge")) {
+      effect(context, "screen").call();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void runsWithAndWithoutTheStepFinish(OwnersMode owners) {
+    for (Delivery delivery : Delivery.values()) {
+      world.clear();
+      DeployedCluster cluster = new DeployedCluster(owners, order(delivery, context -> {}));
+      cluster.startAll("''");
+      cluster.signal("a", "pay", "''");
+      cluster.deploy(order(delivery, context -> effect(context, "screen").call()));
+      cluster.signal("b", "pay", "''");
+      cluster.signal("a", "note", "''");
+      assertThat(cluster.problems("a")).isNotEmpty();
+
+      cluster.deploy(order(delivery, this::screenUnlessCharged));
+      IDS.subList(2, 6).forEach(id -> cluster.signal(id, "pay", "''"));
+      cluster.signalAll("ship", "'shipped'");
+      cluster.assertAllCompleted("'shipped'");
+      assertThat(world).startsWith("a charge", "b screen", "b charge", "c screen", "c charge").hasSize(11);
+      assertThat(cluster.describe("c").divergences()).isEmpty();
+    }
+  }
+
+  @Test
+  void aShadowWaitsForTheOwnersChoice() {
+    WorkflowType<String, String> older = order(Delivery.AT_LEAST_ONCE, context -> {});
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, older);
+    cluster.deployTo(2, order(Delivery.AT_LEAST_ONCE, this::screenUnlessCharged));
+    cluster.deployTo(1, older);
+    cluster.start("a", "''");
+    cluster.signal("a", "pay", "''");
+    cluster.signal("a", "ship", "'shipped'");
+    assertThat(world).containsExactly("a charge");
+    cluster.assertNeverBlocked();
+  }
+
+  @Test
+  void anAtMostOnceEffectInFlightIsNotRepeated() {
+    World[] bank = new World[1];
+    AtomicBoolean repaired = new AtomicBoolean();
+    WorkflowType<String, String> type = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
+      if (repaired.get()) {
+        screenUnlessCharged(context);
+      }
+      return context.sideEffect("charge", String.class, call -> {
+        bank[0].call(call);
+        return "charged";
+      }).withDelivery(Delivery.AT_MOST_ONCE).call();
+    });
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, type);
+    bank[0] = cluster.three.world;
+    bank[0].block();
+    cluster.start("a", "''");
+    repaired.set(true);
+    cluster.deploy(type);
+    assertThat(bank[0].calls()).hasSize(1);
+    assertThat(cluster.describe("a").failureType()).endsWith("OutcomeUnknownException");
+  }
+}
