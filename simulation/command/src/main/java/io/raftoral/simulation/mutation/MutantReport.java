@@ -54,13 +54,13 @@ public final class MutantReport {
           break;
         }
         String found = worker.search(profile, first, last, mutant.encoded(), patience);
-        if (Worker.REFUSED.equals(found)) {
+        if (SearchProcess.REFUSED.equals(found)) {
           continue;
         }
         judged++;
         if (found == null) {
           finders.merge("NEVER_ENDS", 1, Integer::sum);
-        } else if (found.equals(Worker.UNNOTICED)) {
+        } else if (found.equals(SearchProcess.UNNOTICED)) {
           unnoticed++;
           out.println("not noticed  " + mutant);
         } else {

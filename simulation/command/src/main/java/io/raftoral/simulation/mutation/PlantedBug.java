@@ -486,7 +486,7 @@ public enum PlantedBug {
     for (long first = 1; first <= maxSeeds && worker.cpuTime().compareTo(end) < 0; first += SEEDS_AT_ONCE) {
       String answer =
           worker.search(profile(), first, Math.min(maxSeeds, first + SEEDS_AT_ONCE - 1), toString(), PATIENCE);
-      if (answer == null || answer.equals(Worker.REFUSED)) {
+      if (answer == null || answer.equals(SearchProcess.REFUSED)) {
         throw new IllegalStateException("the search for bug " + this + " did not end; does its patch still apply?");
       }
       int space = answer.indexOf(' ');

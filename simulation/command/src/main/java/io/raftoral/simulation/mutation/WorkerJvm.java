@@ -47,7 +47,7 @@ public final class WorkerJvm implements AutoCloseable {
   private static Path agent() {
     Manifest manifest = new Manifest();
     manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-    manifest.getMainAttributes().putValue("Premain-Class", Worker.class.getName());
+    manifest.getMainAttributes().putValue("Premain-Class", SearchProcess.class.getName());
     manifest.getMainAttributes().putValue("Can-Redefine-Classes", "true");
     try {
       Path jar = Files.createTempFile("raftoral-agent", ".jar");
@@ -62,8 +62,8 @@ public final class WorkerJvm implements AutoCloseable {
    * Lets seeds look for a change.
    *
    * @param change a planted bug by its name, a mutant as it is encoded, or nothing
-   * @return the first seed that notices it and the invariant that is violated, {@link Worker#UNNOTICED} or {@link
-   *     Worker#REFUSED}; null if nothing came within {@code patience}
+   * @return the first seed that notices it and the invariant that is violated, {@link SearchProcess#UNNOTICED} or {@link
+   *     SearchProcess#REFUSED}; null if nothing came within {@code patience}
    * @throws UncheckedIOException if no JVM can be started
    */
   @Nullable String search(Profile profile, long first, long last, String change, Duration patience) {
@@ -100,7 +100,7 @@ public final class WorkerJvm implements AutoCloseable {
         .filter(argument -> !argument.startsWith("-javaagent:"))
         .forEach(command::add);
     command.add("-javaagent:" + agent);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Worker.class.getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), SearchProcess.class.getName()));
     profiles.forEach(profile -> command.add(profile.toString()));
     Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     Running started =
@@ -108,7 +108,7 @@ public final class WorkerJvm implements AutoCloseable {
             process,
             new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true),
             new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
-    if (!Worker.READY.equals(answer(started, READY_WITHIN))) {
+    if (!SearchProcess.READY.equals(answer(started, READY_WITHIN))) {
       process.destroyForcibly();
       throw new IOException("it did not get ready; does the code fail as it is?");
     }

@@ -47,7 +47,7 @@ class PlantedBugTest {
           .isNotNull()
           .extracting(PlantedBug.Found::invariant)
           .isEqualTo("I7_DURABLE_FIRST");
-      assertThat(worker.search(Profile.SWARM, 1, 1, "", Duration.ofMinutes(5))).isEqualTo(Worker.UNNOTICED);
+      assertThat(worker.search(Profile.SWARM, 1, 1, "", Duration.ofMinutes(5))).isEqualTo(SearchProcess.UNNOTICED);
     }
   }
 }

@@ -63,8 +63,6 @@ final class Thrown {
           "io.raftoral.workflow.base.",
           "io.raftoral.workflow.payload.",
           "io.raftoral.workflow.engine.runtime.",
-          "io.raftoral.workflow.client.ThreadWorkerRuntime",
-          "io.raftoral.workflow.worker.",
           "io.raftoral.workflow.weave.");
 
   private int left = MAX_CHARS;
@@ -184,7 +182,7 @@ final class Thrown {
   }
 
   private static boolean isEngine(String frame) {
-    return ENGINE.stream().anyMatch(frame::startsWith);
+    return ENGINE.stream().anyMatch(frame::startsWith) || frame.startsWith("io.raftoral.workflow.worker.");
   }
 
   /** Adds the application's lines, or the first one if there are none. */

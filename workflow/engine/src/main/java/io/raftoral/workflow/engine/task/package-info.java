@@ -5,7 +5,9 @@
  * again. {@code operation.RemoteBody} connects a side effect to the board, and the node's request server connects
  * workers to it.
  */
+@ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.task;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.NullMarked;

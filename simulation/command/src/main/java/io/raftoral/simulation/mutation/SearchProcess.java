@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The other JVM, behind {@link WorkerJvm}: production classes are changed in place, and back again, so that everything else
  * stays compiled, and seeds look for each change.
  */
-public final class Worker {
+public final class SearchProcess {
   /** The answer if no seed notices the change. */
   static final String UNNOTICED = "-";
 
@@ -33,7 +33,7 @@ public final class Worker {
   private static final int WARM_UP_SEEDS = 4;
   private static volatile @Nullable Instrumentation instrumentation;
 
-  private Worker() {}
+  private SearchProcess() {}
 
   /** Called by the JVM before {@code main}. */
   public static void premain(String arguments, Instrumentation given) {
