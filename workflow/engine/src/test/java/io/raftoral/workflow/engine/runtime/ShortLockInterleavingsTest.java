@@ -10,6 +10,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ShortLockInterleavingsTest {
   private static final int INTERLEAVINGS = Integer.getInteger("raftoral.interleavings", 100);
 
+  // Lincheck switches threads only at fields of objects that it knows to be shared, and it cannot see into lambdas.
+  private static volatile ShortLock lock = ShortLock.inner();
+  private static int counter;
+
   private static final class Sleeper implements EngineRuntime.EngineThread {
     final AtomicInteger wakeups = new AtomicInteger();
 
@@ -33,27 +37,28 @@ class ShortLockInterleavingsTest {
     Lincheck.runConcurrentTest(INTERLEAVINGS, () -> contend(ShortLock.outer()));
   }
 
-  private static void contend(ShortLock lock) {
-    int[] counter = new int[1];
+  private static void contend(ShortLock tested) {
+    lock = tested;
+    counter = 0;
     Sleeper first = new Sleeper();
     Sleeper second = new Sleeper();
     runConcurrently(
         () -> {
           lock.lock();
-          countAndUnlock(lock, counter, first);
+          countAndUnlock(first);
         },
         () -> {
           lock.acquireByPolling();
-          countAndUnlock(lock, counter, second);
+          countAndUnlock(second);
         });
-    check(counter[0] == 2, "two threads held the lock");
+    check(counter == 2, "two threads held the lock");
     check(first.wakeups.get() == 1 && second.wakeups.get() == 1, "a wakeup was lost or repeated");
     check(!lock.isLocked(), "the lock was not released");
   }
 
-  private static void countAndUnlock(ShortLock lock, int[] counter, Sleeper sleeper) {
+  private static void countAndUnlock(Sleeper sleeper) {
     try {
-      counter[0]++;
+      counter++;
       lock.wakeAfterUnlock(sleeper);
     } finally {
       lock.unlock();
