@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.RaftoralException;
@@ -49,11 +50,14 @@ public final class EngineRequests {
    * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key} completes all proposals
    * with that key. Guarded by this; futures are completed outside the lock.
    */
+  @GuardedBy("this")
   private final Map<Key, List<Proposal>> pending = new HashMap<>();
 
   /** The number of pending proposals that are starts. The next field counts all others. */
+  @GuardedBy("this")
   private int pendingStarts;
 
+  @GuardedBy("this")
   private int pendingOthers;
 
   private volatile @Nullable Proposer proposer;
@@ -358,6 +362,7 @@ public final class EngineRequests {
     return true;
   }
 
+  @GuardedBy("this")
   private void adjustPendingCount(Proposal proposal, int delta) {
     if (proposal.key.isStart) {
       pendingStarts += delta;

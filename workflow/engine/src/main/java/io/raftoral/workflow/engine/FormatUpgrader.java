@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
@@ -23,6 +24,7 @@ final class FormatUpgrader implements ProposalListener {
   private final GroupClock clock;
 
   /** The last format that was proposed and not rejected. Members may announce a newer one later. */
+  @GuardedBy("this")
   private int proposedFormat;
 
   FormatUpgrader(EngineRuntime runtime, Proposer proposer, ClusterCapabilities capabilities, GroupClock clock) {

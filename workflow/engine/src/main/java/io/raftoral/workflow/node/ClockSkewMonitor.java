@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
@@ -52,15 +53,21 @@ final class ClockSkewMonitor implements AutoCloseable {
   private volatile boolean closed;
   private volatile ClockMedian median = ClockMedian.UNKNOWN;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private boolean wasSkewed;
+
+  @GuardedBy("this")
   private long noQuorumSinceNanos;
+
+  @GuardedBy("this")
   private boolean awaitingQuorum;
 
   /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
+  @GuardedBy("this")
   private long transferredTerm;
 
   /** The last term in which the lack of a successor was logged. */
+  @GuardedBy("this")
   private long warnedTerm;
 
   ClockSkewMonitor(
@@ -178,6 +185,7 @@ final class ClockSkewMonitor implements AutoCloseable {
   }
 
   /** Makes a leader trust its own clock once it has waited too long for the clocks of a majority. */
+  @GuardedBy("this")
   private void trustOwnClockAfterTimeout() {
     long nowNanos = runtime.nanoTime();
     if (!engine.leadership().role().leads()) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
@@ -45,9 +46,13 @@ final class QueryExecutor implements AutoCloseable {
   private final RequestThreads timers;
   private final ExecutorService pool;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private final Deque<QueryCall> waiting = new ArrayDeque<>();
+
+  @GuardedBy("this")
   private final List<QueryCall> running = new ArrayList<>();
+
+  @GuardedBy("this")
   private boolean closed;
 
   /** Read without the monitor: health checks may run on virtual threads. */
@@ -134,6 +139,7 @@ final class QueryExecutor implements AutoCloseable {
   }
 
   /** Returns a refusal, or null if the call was accepted. */
+  @GuardedBy("this")
   private @Nullable Answer enqueue(QueryCall call) {
     Answer rejection = rejection(call);
     if (rejection != null) {
@@ -154,6 +160,7 @@ final class QueryExecutor implements AutoCloseable {
   }
 
   /** The refusal for a call whose bulkhead is filled by timed-out threads; null if it is not. */
+  @GuardedBy("this")
   private @Nullable Answer rejection(QueryCall call) {
     if (problem == null) {
       return null;
@@ -168,6 +175,7 @@ final class QueryExecutor implements AutoCloseable {
         : new Answer.Refused(Refusal.UNAVAILABLE, "all query threads of " + node + " are stuck in queries that timed out; restart the node");
   }
 
+  @GuardedBy("this")
   private boolean mayStart(QueryCall call) {
     int sameQuery = 0;
     for (QueryCall other : running) {
@@ -179,6 +187,7 @@ final class QueryExecutor implements AutoCloseable {
     return !closed && running.size() < MAX_THREADS && sameQuery < THREADS_PER_QUERY;
   }
 
+  @GuardedBy("this")
   private void start(QueryCall call) {
     pool.execute(() -> run(call));
     running.add(call);
@@ -258,6 +267,7 @@ final class QueryExecutor implements AutoCloseable {
     rejected.forEach((call, rejection) -> call.answer.complete(rejection));
   }
 
+  @GuardedBy("this")
   private void updateProblem() {
     List<QueryCall> stuck = running.stream().filter(call -> call.stuck).toList();
     problem =

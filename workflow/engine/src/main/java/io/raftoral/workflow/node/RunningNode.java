@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -75,11 +76,14 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   private volatile boolean rejoining;
 
   /** The latest measurements, which remain available after the node has stopped. */
+  @GuardedBy("this")
   private @Nullable Measurements lastMeasurements;
 
   /** The latest status request to the driver loop for a measurement. */
+  @GuardedBy("this")
   private @Nullable CompletableFuture<Status> statusRequest;
 
+  @GuardedBy("this")
   private long statusRequestedNanos;
 
   private enum State {
@@ -163,6 +167,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   }
 
   /** Requests the Raft status, with at most one request in flight so that they do not pile up at a hung loop. */
+  @GuardedBy("this")
   private CompletableFuture<Status> requestRaftStatus() {
     CompletableFuture<Status> last = statusRequest;
     if (last != null && !last.isDone()) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult.Reason;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.owners.Ownership;
@@ -33,21 +34,27 @@ final class SlotHandoff {
   private final RunServices services;
   private final Collection<RunHost> hosts;
 
-  /** The slots whose handoff is in flight. Guarded by this. */
+  /** The slots whose handoff is in flight. */
+  @GuardedBy("this")
   private BitSet slotsInFlight = new BitSet();
 
-  /** The version of the owner table on which that handoff is based. Guarded by this. */
+  /** The version of the owner table on which that handoff is based. */
+  @GuardedBy("this")
   private long baseVersion;
 
-  /** The process that receives the pending slots once their effects have ended. Guarded by this. */
+  /** The process that receives the pending slots once their effects have ended. */
+  @GuardedBy("this")
   private @Nullable Holder target;
 
+  @GuardedBy("this")
   private long pendingSinceNanos;
 
   /** Whether the target has owned slots. If it has and now owns none, it has died. */
+  @GuardedBy("this")
   private boolean targetHadSlots;
 
   /** The only slots that the target may receive. */
+  @GuardedBy("this")
   private BitSet eligibleSlots = new BitSet();
 
   SlotHandoff(RunServices services, Collection<RunHost> hosts) {

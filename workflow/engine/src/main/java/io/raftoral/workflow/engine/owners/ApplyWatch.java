@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.owners;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -32,19 +33,23 @@ final class ApplyWatch {
 
   private volatile boolean stopped;
 
-  // Guarded by this.
   /** This node's applied index when another node was first seen to be ahead; {@link #stalledSinceNanos} is when that was. */
+  @GuardedBy("this")
   private long stalledIndex = -1;
 
+  @GuardedBy("this")
   private long stalledSinceNanos;
 
   /** When a request last arrived from a node that is ahead. */
+  @GuardedBy("this")
   private long lastRequestNanos;
 
   /** The highest applied index reported before the stall timeout expired. A successor below it may be stalled too. */
+  @GuardedBy("this")
   private long furthestIndex;
 
   /** The latest term in which this node started a transfer. */
+  @GuardedBy("this")
   private long transferTerm;
 
   ApplyWatch(EngineRuntime runtime, LeaseTimes times, Group group) {

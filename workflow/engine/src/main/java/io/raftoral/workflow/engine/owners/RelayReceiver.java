@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.owners;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult.Reason;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ProposalListener;
@@ -26,8 +27,10 @@ final class RelayReceiver {
   /** Whether a process appears in the owner table. */
   private final Predicate<Holder> isOwner;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private long term = NO_TERM;
+
+  @GuardedBy("this")
   private final Map<Holder, LastBundle> latest = new HashMap<>();
 
   private static final long NO_TERM = 0;
@@ -78,6 +81,7 @@ final class RelayReceiver {
    * Whether a newer process of the same node has sent a bundle. The owner table takes precedence, because a node that
    * has lost its disk may return with a lower generation.
    */
+  @GuardedBy("this")
   private boolean isSuperseded(Holder holder) {
     for (Holder other : latest.keySet()) {
       if (other.node() == holder.node() && other.life() > holder.life()) {
@@ -87,6 +91,7 @@ final class RelayReceiver {
     return false;
   }
 
+  @GuardedBy("this")
   private void remember(Holder holder, LastBundle bundle) {
     if (latest.put(holder, bundle) == null) {
       latest.keySet().removeIf(other -> other.node() == holder.node() && other.life() < holder.life() && !isOwner.test(other));

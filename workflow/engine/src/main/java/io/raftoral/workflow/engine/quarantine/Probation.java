@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.quarantine;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,15 +24,25 @@ final class Probation {
   private final ExecutionTable table;
   private final long intervalMs;
 
-  // Guarded by this, which is taken with a run's lock held.
+  // The monitor is taken with a run's lock held.
 
   /** By rank. */
+  @GuardedBy("this")
   private final TreeMap<Integer, Candidate> waiting = new TreeMap<>();
 
+  @GuardedBy("this")
   private final Set<Long> admitted = new HashSet<>();
+
+  @GuardedBy("this")
   private final Set<Long> onTrial = new HashSet<>();
+
+  @GuardedBy("this")
   private int startedRuns;
+
+  @GuardedBy("this")
   private int intervalsLeft;
+
+  @GuardedBy("this")
   private boolean scheduled;
 
   private record Candidate(Suspect suspect, GuardedRun host) {}
@@ -62,6 +73,7 @@ final class Probation {
     waiting.remove(rank);
   }
 
+  @GuardedBy("this")
   private void schedule() {
     if (!scheduled) {
       scheduled = true;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +20,10 @@ public final class ShadowWakeups {
   private final EngineRuntime runtime;
   private final int baseDelayMs;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private List<Branch> pending = new ArrayList<>();
+
+  @GuardedBy("this")
   private int lastBatchSize;
 
   public ShadowWakeups(EngineRuntime runtime, int baseDelayMs) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDivergence;
@@ -55,13 +56,16 @@ public final class Watchdog {
   private final AtomicLong stuckCount = new AtomicLong();
 
   /** When each replica became blocked, oldest first. Guarded by itself; may be locked while a run's lock is held. */
+  @GuardedBy("blockedSinceNanos")
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
 
   private final AtomicLong diverged = new AtomicLong();
   private final AtomicLong tolerated = new AtomicLong();
 
-  // Guarded by earlyReports.
+  @GuardedBy("earlyReports")
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
+
+  @GuardedBy("earlyReports")
   private @Nullable Consumer<Request.Diverged> divergenceReporter;
 
   private final Logger log;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.runtime;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
@@ -10,8 +11,10 @@ import java.util.SequencedSet;
 final class PlatformPermits {
   private final ShortLock lock = ShortLock.inner();
 
-  // Guarded by the lock.
+  @GuardedBy("lock")
   private final SequencedSet<Ticket> waiting = new LinkedHashSet<>();
+
+  @GuardedBy("lock")
   private int available;
 
   PlatformPermits(int permits) {
@@ -21,13 +24,16 @@ final class PlatformPermits {
   /** Requests a permit. If it is granted later, {@code onGranted} runs on the thread that released one. */
   EngineRuntime.PlatformPermit request(Runnable onGranted) {
     Ticket ticket = new Ticket(onGranted);
-    try (ShortLock _ = lock.hold()) {
+    lock.lock();
+    try {
       if (available > 0) {
         available--;
         ticket.granted = true;
       } else {
         waiting.add(ticket);
       }
+    } finally {
+      lock.unlock();
     }
     return ticket;
   }
@@ -48,7 +54,8 @@ final class PlatformPermits {
     @Override
     public void close() {
       Ticket next;
-      try (ShortLock _ = lock.hold()) {
+      lock.lock();
+      try {
         if (!granted) {
           waiting.remove(this);
           return;
@@ -60,6 +67,8 @@ final class PlatformPermits {
         }
         next = waiting.removeFirst();
         next.granted = true;
+      } finally {
+        lock.unlock();
       }
       next.onGranted.run();
     }

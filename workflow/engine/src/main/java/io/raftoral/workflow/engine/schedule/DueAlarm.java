@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.schedule;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -35,10 +36,15 @@ public final class DueAlarm<K> {
   private final Proposer proposer;
   private final GroupClock clock;
   private final CommandFactory<K> commandFactory;
+
+  @GuardedBy("this")
   private final Map<K, Long> due = new HashMap<>();
+
+  @GuardedBy("this")
   private EngineRuntime.@Nullable Cancellable alarm;
 
   /** When the alarm fires. */
+  @GuardedBy("this")
   private long alarmMs = Long.MAX_VALUE;
 
   /** Creates an alarm that stays idle until this node is the active leader. */
@@ -71,6 +77,7 @@ public final class DueAlarm<K> {
     due.values().forEach(this::armNoLaterThan);
   }
 
+  @GuardedBy("this")
   private void armNoLaterThan(long atMs) {
     if (atMs < alarmMs && proposer.isLeader()) {
       if (alarm != null) {
