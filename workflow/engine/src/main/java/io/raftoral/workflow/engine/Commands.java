@@ -32,6 +32,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -63,6 +64,7 @@ final class Commands {
   private final WorkflowTypes types;
   private final ClusterCapabilities capabilities;
   private final RestartCommands restarts;
+  private final MissingTypes missingTypes;
 
   Commands(EngineConfig config, WorkflowTypes types, ClusterCapabilities capabilities, StateReader reader, GroupClock clock) {
     this.config = config;
@@ -70,6 +72,7 @@ final class Commands {
     this.clock = clock;
     this.types = types;
     this.capabilities = capabilities;
+    missingTypes = new MissingTypes(clock);
     restarts = new RestartCommands(this, reader, clock, config.envelopes());
   }
 
@@ -278,8 +281,9 @@ final class Commands {
   private Command.Start start(Request.Start start, @Nullable RunInfo existing, boolean replacesExisting) {
     String id = start.workflowId();
     Map<String, String> headers = headers(start);
+    int version = versionToStart(start.type(), start.version());
     WorkflowType<?, ?> type =
-        existing == null ? requireStartableType(start.type(), start.version()) : requireLocalType(start.type(), start.version());
+        existing == null || replacesExisting ? requireStartableType(start.type(), version) : requireLocalType(start.type(), version);
     byte[] json = canonicalizeInput(type, start.inputJson());
     byte[] input =
         existing != null && !replacesExisting && existing.type().equals(type.name()) && isSameInput(type, existing.startInput(), json)
@@ -343,6 +347,15 @@ final class Commands {
         && !reader.request(existing, again.requestId()).known();
   }
 
+  /** During a rollout, falls back from the requested version to a compatible one that all members have. */
+  private int versionToStart(String type, int wanted) {
+    if (wanted == 0 || capabilities.isLimited(type, wanted)) {
+      return wanted;
+    }
+    int compatible = capabilities.compatibleVersion(type, wanted);
+    return compatible == ClusterCapabilities.NONE ? wanted : compatible;
+  }
+
   /** Returns a type that is registered on this node, or rejects the request. Version 0 means the newest. */
   private WorkflowType<?, ?> requireLocalType(String type, int version) {
     WorkflowType<?, ?> existing = types.find(type, version);
@@ -365,9 +378,10 @@ final class Commands {
     int commonVersion = version == 0 ? capabilities.newestStartableVersion(type) : version;
     List<String> lacking = capabilities.membersLacking(type, commonVersion == ClusterCapabilities.NONE ? newest.version() : commonVersion);
     if (!lacking.isEmpty()) {
-      // Retryable: a node that was just started with the type may not have announced it yet.
+      boolean reachable = capabilities.isMissingOnReachableMember(new TypeVersion(type, newest.version()));
+      boolean isFinal = newest.runsOn().equals(WorkflowType.EVERY_NODE) && missingTypes.isFinal(type, reachable);
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE,
+          isFinal ? RefusedException.Code.UNKNOWN_TYPE : RefusedException.Code.UNAVAILABLE,
           "workflow type " + type + " version " + newest.version()
               + (newest.runsOn().equals(WorkflowType.EVERY_NODE)
                   ? " is not registered on " + String.join(", ", lacking)
@@ -505,15 +519,13 @@ final class Commands {
     if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
       throw badRequest("the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
-    WorkflowType<?, ?> type = requireStartableType(wanted.type(), 0);
-    byte[] json = canonicalizeInput(type, wanted.input());
     Schedule present = reader.schedule(wanted.id());
+    int awaited = awaitedVersion(wanted);
+    int version = awaited == ClusterCapabilities.NONE ? requireStartableType(wanted.type(), 0).version() : awaited;
     byte[] input =
-        present == null || !present.type().equals(wanted.type())
-            ? sealInput(json)
-            : replace && capabilities.format() >= Format.THIRD
-                ? replacementInput(type, present.input(), json)
-                : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
+        awaited == ClusterCapabilities.NONE
+            ? scheduleInput(requireLocalType(wanted.type(), version), wanted, present, replace)
+            : awaitedScheduleInput(types.find(wanted.type(), awaited), wanted, present);
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
@@ -529,7 +541,7 @@ final class Commands {
             wanted.catchUpMs(),
             headers(wanted),
             nowMs,
-            Schedule.Progress.NONE.due(nextMs))
+            Schedule.Progress.NONE.due(nextMs).versioned(awaited))
             .withQueue(wanted.queue());
     if (wanted.queue() != null) {
       capabilities.requireFormat(Format.THIRD, "schedule \"" + wanted.id() + "\" with a queue");
@@ -546,8 +558,68 @@ final class Commands {
     long passedMs = dueMs == Schedule.NEVER ? nowMs : Math.min(dueMs, nowMs);
     // The version applies to buffered times, which may have been buffered for a different workflow type.
     Schedule.Progress progress =
-        Schedule.Progress.NONE.due(Timings.next(wanted.timing(), passedMs)).passed(passedMs).versioned(type.version());
+        Schedule.Progress.NONE.due(Timings.next(wanted.timing(), passedMs)).passed(passedMs).versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
+  }
+
+  private byte[] scheduleInput(WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present, boolean replace) {
+    byte[] json = canonicalizeInput(type, wanted.input());
+    return present == null || !present.type().equals(wanted.type())
+            ? sealInput(json)
+            : replace && capabilities.format() >= Format.THIRD
+                ? replacementInput(type, present.input(), json)
+                : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
+  }
+
+  /**
+   * Returns the version that is still being rolled out and that a schedule has to wait for, or {@link ClusterCapabilities#NONE}. Such a
+   * schedule is accepted: a service that creates it at startup would otherwise never get past its first node.
+   */
+  private int awaitedVersion(Schedule wanted) {
+    String type = wanted.type();
+    int announced = capabilities.deployments().newestAnnouncedVersion(type);
+    int startable = capabilities.newestStartableVersion(type);
+    if (announced <= startable || capabilities.isLimited(type, 0) || capabilities.haveSameSignature(type, startable, announced)) {
+      return ClusterCapabilities.NONE;
+    }
+    return startable != ClusterCapabilities.NONE && acceptsInput(requireLocalType(type, startable), wanted.input())
+        ? ClusterCapabilities.NONE
+        : announced;
+  }
+
+  private boolean acceptsInput(WorkflowType<?, ?> type, byte[] input) {
+    try {
+      var _ = canonicalizeInput(type, input);
+      return true;
+    } catch (RefusedException unreadable) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the input of a schedule that waits for a rollout. It keeps the client's JSON, because this node may lack the input type.
+   *
+   * @param type the awaited version, if this node has it
+   */
+  private byte[] awaitedScheduleInput(@Nullable WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present) {
+    String what = "the input for workflow type " + wanted.type();
+    byte[] json = decrypt(what, wanted.input());
+    int max = config.limits().maxPayloadBytes();
+    if (json.length > max) {
+      throw new LimitExceededException("the input has " + json.length + " bytes, more than the " + max + " that a payload may have");
+    }
+    try {
+      var _ = Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
+    } catch (PayloadException malformed) {
+      throw badRequest(String.valueOf(malformed.getMessage()));
+    }
+    boolean unchanged =
+        present != null
+            && present.type().equals(wanted.type())
+            && (type == null
+                ? Arrays.equals(decrypt(what, present.input()), json)
+                : isSameInput(type, present.input(), canonicalizeInput(type, json)));
+    return present != null && unchanged ? present.input() : sealInput(json);
   }
 
   /**
@@ -594,8 +666,10 @@ final class Commands {
               + "\"; create it with raftoral queue put, or change the schedule");
     }
     String type = schedule.type();
-    int newest = capabilities.newestStartableVersion(type);
-    int version = newest == ClusterCapabilities.NONE ? requireStartableType(type, 0).version() : newest;
+    int newest = capabilities.scheduleVersion(schedule);
+    // This rejects the request, with the members that lack the type or the awaited version.
+    int awaited = capabilities.newestStartableVersion(type) == ClusterCapabilities.NONE ? 0 : schedule.progress().version();
+    int version = newest == ClusterCapabilities.NONE ? requireStartableType(type, awaited).version() : newest;
     return new Command.ChangeSchedule(
         nowMs, change.id(), change.requestId(), Command.ScheduleAction.BACKFILL, Schedule.NEVER, timesMs, version, change.seen());
   }

@@ -18,6 +18,9 @@ final class NodeReporter {
   private static final Logger log = QueuedLog.of(NodeReporter.class);
   private static final long RECHECK_INTERVAL_MS = 10_000;
 
+  /** After a rollback, the local state may show this build until the node has applied the announcement of the next. */
+  private static final long LOCAL_CHECK_INTERVAL_MS = 1_000;
+
   private final WorkflowEngine engine;
   private final RequestServer server;
   private final RequestThreads threads;
@@ -57,7 +60,7 @@ final class NodeReporter {
   private void announce(int retries) {
     if (engine.views().nodes().stream()
         .anyMatch(announced -> announced.node() == node && announced.types().equals(announcement.types()))) {
-      threads.schedule(RECHECK_INTERVAL_MS, () -> announce(retries));
+      threads.schedule(LOCAL_CHECK_INTERVAL_MS, () -> announce(retries));
       return;
     }
     Futures.whenDone(

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.RefusedException;
@@ -59,9 +58,7 @@ class ClusterCapabilitiesTest {
     upgrade(three, 2);
 
     assertThat(started(three, "a", 0)).isEqualTo(1);
-    assertThatThrownBy(() -> started(three, "b", 2))
-        .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("version 2 is not registered on n3");
+    assertThat(started(three, "b", 2)).as("a start of the new version falls back").isEqualTo(1);
 
     upgrade(three, 3);
     assertThat(started(three, "c", 0)).isEqualTo(2);

@@ -7,13 +7,16 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +56,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
+  private volatile LongPredicate reachable = _ -> true;
 
   /** The configuration from which {@link #setMembers} was derived. Confined to the apply thread. */
   private ConfState configuration = ConfState.EMPTY;
@@ -306,6 +310,59 @@ public final class ClusterCapabilities implements Ownership.Policy {
       }
     }
     return null;
+  }
+
+  /**
+   * Returns {@code wanted} if it can be started, otherwise the newest older version with the same input and result types that can;
+   * {@link #NONE} if there is none.
+   */
+  public int compatibleVersion(String type, int wanted) {
+    if (startable(new TypeVersion(type, wanted))) {
+      return wanted;
+    }
+    for (int version : types.versions(type)) {
+      if (version < wanted && haveSameSignature(type, version, wanted) && startable(new TypeVersion(type, version))) {
+        return version;
+      }
+    }
+    return NONE;
+  }
+
+  /** Whether two versions are known to have the same input and result types. */
+  public boolean haveSameSignature(String type, int one, int other) {
+    OptionalInt signature = deployments.signatureOf(new TypeVersion(type, one));
+    return signature.isPresent() && signature.equals(deployments.signatureOf(new TypeVersion(type, other)));
+  }
+
+  /**
+   * Returns the version in which a schedule starts its runs; {@link #NONE} if it has to wait. A schedule whose input is meant for a
+   * version that is still being rolled out waits for that version.
+   */
+  public int scheduleVersion(Schedule schedule) {
+    String type = schedule.type();
+    int newest = newestStartableVersion(type);
+    int wanted = schedule.progress().version();
+    boolean pending = wanted > newest && deployments.newestAnnouncedVersion(type) >= wanted;
+    return pending && !haveSameSignature(type, newest, wanted) ? NONE : newest;
+  }
+
+  /** Whether this view has caught up with {@link #deployments}, which changes earlier while a batch is applied. */
+  public boolean hasSeenAllAnnouncements() {
+    Map<Long, NodeTypes> announced = nodes;
+    return deployments.matchesAnnouncements(members.stream().map(announced::get).filter(Objects::nonNull).toList());
+  }
+
+  /** Sets how this node tells whether a member is up. By default all are assumed to be. */
+  public void setReachability(LongPredicate isReachable) {
+    reachable = isReachable;
+  }
+
+  /** Whether a member is up that has announced its types without this one. */
+  public boolean isMissingOnReachableMember(TypeVersion type) {
+    Map<Long, NodeTypes> announced = nodes;
+    return members.stream()
+        .map(announced::get)
+        .anyMatch(node -> node != null && !node.types().contains(type) && reachable.test(node.node()));
   }
 
   /** Returns {@code wanted} if it can be started, otherwise the newest version that can, or {@link #NONE}. */

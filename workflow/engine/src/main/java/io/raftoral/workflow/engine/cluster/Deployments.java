@@ -5,6 +5,7 @@ import io.raftoral.workflow.bytecode.MarkerScanner;
 import io.raftoral.workflow.engine.state.apply.DeploymentState.Member;
 import io.raftoral.workflow.engine.state.apply.DeploymentState.Snapshot;
 import io.raftoral.workflow.engine.state.model.Build;
+import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -126,6 +127,13 @@ public final class Deployments {
   public boolean isRollingOut(RunInfo run) {
     int own = localFingerprint(typeOf(run));
     return codeOf(members(), typeOf(run)).anyMatch(code -> code.fingerprint() != own);
+  }
+
+  /** Whether these are the announcements of the members that this view has. */
+  boolean matchesAnnouncements(List<NodeTypes> announced) {
+    List<Member> members = state.get().members();
+    return members.size() == announced.size()
+        && announced.stream().allMatch(each -> members.contains(new Member(each.node(), each.name(), Build.fromAnnouncement(each.types()))));
   }
 
   /** The newest version of a type that any member has announced; 0 if there is none. */

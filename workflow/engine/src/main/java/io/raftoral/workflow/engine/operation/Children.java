@@ -31,6 +31,9 @@ final class Children {
 
   private static final String UNAVAILABLE = RefusedException.Code.UNAVAILABLE.name();
 
+  private static final long MIN_ROLLOUT_PAUSE_MS = 20;
+  private static final long MAX_ROLLOUT_PAUSE_MS = 1_000;
+
   private final RunContext context;
 
   /** Children started by this incarnation that may not be applied yet, oldest first. Guarded by itself. */
@@ -74,10 +77,27 @@ final class Children {
   /**
    * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
    * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
+   * If there is no compatible version while the parent's code is being rolled out, waits without recording anything.
    */
   private Outcome decideStart(ChildStart start, TypedValue input) {
     ClusterCapabilities capabilities = context.services().capabilities();
-    int version = capabilities.resolveVersion(start.type(), start.version());
+    int version;
+    for (long pauseMs = MIN_ROLLOUT_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_ROLLOUT_PAUSE_MS)) {
+      // Checked first: if the rollout completed between the two checks, the child would be refused.
+      boolean rollingOut = capabilities.deployments().isRollingOut(context.info());
+      version = capabilities.compatibleVersion(start.type(), start.version());
+      if (version != ClusterCapabilities.NONE || !rollingOut && capabilities.hasSeenAllAnnouncements()) {
+        break;
+      }
+      String cancel = context.branch().scope().pendingCancel();
+      if (cancel != null) {
+        return new Outcome.Cancelled(cancel);
+      }
+      context.branch().pause(pauseMs);
+    }
+    if (version == ClusterCapabilities.NONE) {
+      version = capabilities.resolveVersion(start.type(), start.version());
+    }
     if (version == ClusterCapabilities.NONE) {
       List<String> lacking = capabilities.membersLacking(start.type());
       String message =

@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The workflow code of a run, if this node has it. Executes it on the main branch and records the run's result. */
 public final class RunCode implements RunProgram {
+  private static final long ANNOUNCEMENT_POLL_MS = 250;
+
   private final RunServices services;
   private final RunInfo info;
 
@@ -116,6 +118,10 @@ public final class RunCode implements RunProgram {
       throw new IllegalStateException(missingCodeMessage());
     }
     Branch branch = context.branch();
+    while (services.capabilities().deployments().lacksActiveMarker(info)) {
+      branch.pause(ANNOUNCEMENT_POLL_MS);
+      branch.markProgress();
+    }
     Operation.End operation = run(type, context);
     if (branch.journal().replayNext(operation) == null) {
       Outcome.Ended end = operation.end();

@@ -420,10 +420,13 @@ public final class RunContext implements RunOfFormat {
     if (known != null) {
       return known;
     }
-    int version = branch.journal().replayVersion(new Operation.MarkVersion(changeId));
+    Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
+    int version = branch.journal().replayVersion(operation);
     if (version == BranchJournal.NO_VERSION) {
-      version = newest;
-      branch.journal().produce(new Outcome.VersionMarked(changeId, newest));
+      version = branch.journal().chooseVersion(operation);
+      if (version > 0) {
+        branch.journal().produce(new Outcome.VersionMarked(changeId, version));
+      }
     }
     branch.scope().putVersion(changeId, version);
     services.changeListener().onChangeReached(changeId, version);

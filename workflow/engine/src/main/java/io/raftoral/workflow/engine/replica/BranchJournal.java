@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.owners.CommandRelay;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
@@ -198,15 +199,37 @@ public final class BranchJournal {
    * Replays the next position if it is the version marker that {@code operation} asks for.
    *
    * @return the version; 0 if another outcome is recorded, because the run passed this point before the code changed;
-   *     {@link #NO_VERSION} if nothing is recorded, and the caller must produce the marker
+   *     {@link #NO_VERSION} if nothing is recorded, and the caller must {@link #chooseVersion}
    */
   public int replayVersion(Operation.MarkVersion operation) {
     if (!awaitEntryOrActive(true)) {
       return NO_VERSION;
     }
-    return operation.matches(readAhead.getFirst().outcome()) && replayEntry(operation) instanceof Outcome.VersionMarked marked
-        ? marked.version()
-        : 0;
+    boolean isMarker =
+        readAhead.getFirst().outcome() instanceof Outcome.VersionMarked next && next.changeId().equals(operation.changeId());
+    return isMarker && replayEntry(operation) instanceof Outcome.VersionMarked marked ? marked.version() : 0;
+  }
+
+  /**
+   * Chooses the version of a change at the end of the journal; see {@link Deployments#activeVersion}.
+   *
+   * <p>The answer 0 is not recorded, so that code without the marker can follow the run. Replay arrives at it again,
+   * because the previous outcome is applied before the answer is given, and so before any later rollout completes.
+   */
+  public int chooseVersion(Operation.MarkVersion operation) {
+    int version = activeVersion(operation, lastOutcomeMs == JUST_NOW ? Deployments.NOW : lastOutcomeMs);
+    if (version < operation.newest() && lastOutcomeMs == JUST_NOW) {
+      awaitOutputCommit();
+      return activeVersion(operation, Deployments.NOW);
+    }
+    if (version < operation.newest() && host.info().origin().queued() != null) {
+      return activeVersion(operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())));
+    }
+    return version;
+  }
+
+  private int activeVersion(Operation.MarkVersion operation, long lastEventMs) {
+    return services.capabilities().deployments().activeVersion(host.info(), operation.changeId(), operation.newest(), lastEventMs);
   }
 
   /**

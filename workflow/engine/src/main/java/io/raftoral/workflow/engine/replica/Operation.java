@@ -66,7 +66,7 @@ public sealed interface Operation {
                   && r.start().type().equals(c.start.type())
                   && Arrays.equals(r.start().input(), c.start.input())
               || recorded instanceof Outcome.ChildEnded refused && refused.workflowId().equals(c.start.workflowId());
-      case MarkVersion v -> recorded instanceof Outcome.VersionMarked r && r.changeId().equals(v.changeId);
+      case MarkVersion v -> recorded instanceof Outcome.VersionMarked r && r.changeId().equals(v.changeId) && r.version() <= v.newest;
       case ReadTime t -> recorded instanceof Outcome.TimeRead;
       case GenerateUuid d -> recorded instanceof Outcome.UuidDrawn;
       case End e ->
@@ -190,6 +190,10 @@ public sealed interface Operation {
 
   private String advice(JournalEntry recorded, Predicate<String> isTaken) {
     if (recorded.outcome() instanceof Outcome.VersionMarked marked) {
+      if (this instanceof MarkVersion older && older.changeId.equals(marked.changeId())) {
+        return "the run uses version(\"" + marked.changeId() + "\", " + marked.version() + "), but this code has only version "
+            + older.newest + ": deploy the newer code again";
+      }
       return "the code has lost changed(\"" + marked.changeId()
           + "\"), with which this run began: put it back until all such runs have ended, and start the nodes with that";
     }
@@ -403,7 +407,7 @@ public sealed interface Operation {
   record StartChild(ChildStart start, TypedValue input) implements Operation {}
 
   /** Looks up or records which version of a code change the run uses. */
-  record MarkVersion(String changeId) implements Operation {}
+  record MarkVersion(String changeId, int newest) implements Operation {}
 
   /** Reads the clock. */
   record ReadTime() implements Operation {}

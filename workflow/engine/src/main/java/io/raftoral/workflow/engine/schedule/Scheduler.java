@@ -272,10 +272,12 @@ public final class Scheduler {
     if (schedule == null || schedule.progress().nextMs() != due.dueMs()) {
       return;
     }
-    int version = capabilities.newestStartableVersion(schedule.type());
+    int version = capabilities.scheduleVersion(schedule);
     if (version == ClusterCapabilities.NONE) {
       if (logFailure) {
-        List<String> lacking = capabilities.membersLacking(schedule.type());
+        int awaited = schedule.progress().version();
+        List<String> lacking =
+            awaited > 0 ? capabilities.membersLacking(schedule.type(), awaited) : capabilities.membersLacking(schedule.type());
         LOG.warn("schedule {} waits: type {} is not registered on {}", due.id(), schedule.type(), lacking);
       }
       return;

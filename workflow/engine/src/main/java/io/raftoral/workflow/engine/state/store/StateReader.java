@@ -804,6 +804,13 @@ public sealed class StateReader permits StateWriter {
     forEach(keys.queues(), (key, value) -> each.accept(RecordCodec.parse(WorkflowProto.Queue.parser(), value)));
   }
 
+  /** Returns when a queue dispatched the run, on the group's clock; 0 if the run holds no permit. */
+  public long dispatchedMs(RunInfo info) {
+    RunInfo.Queued queued = info.origin().queued();
+    byte[] permit = queued == null ? null : get(keys.queueKeys(queued.entry().queue()).permit(info.run()));
+    return permit == null ? 0 : RecordCodec.parse(WorkflowProto.QueuePlace.parser(), permit).getSinceMs();
+  }
+
   /** Whether a run is waiting in a queue. */
   public final boolean isQueued(RunInfo info) {
     RunInfo.Queued place = info.origin().queued();

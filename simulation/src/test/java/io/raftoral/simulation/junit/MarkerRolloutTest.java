@@ -1,0 +1,287 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.engine.cluster.Deployments.PendingMarker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Version markers during canaries, rollouts and rollbacks. A simulated cluster fails its test on any divergence. */
+class MarkerRolloutTest {
+  private static final Duration MOMENT = Duration.ofMillis(300);
+  private static final List<String> CANARY = List.of("n1");
+
+  private final List<String> effects = new ArrayList<>();
+
+  private final WorkflowType<String, String> unmarked =
+      order(
+          (context, id) -> {
+            call(context, "charge");
+            return ship(context, 0);
+          });
+
+  private final WorkflowType<String, String> marked =
+      order(
+          (context, id) -> {
+            call(context, "charge");
+            return ship(context, context.changed("fee") ? 1 : 0);
+          });
+
+  private final WorkflowType<String, String> markedTwice =
+      order(
+          (context, id) -> {
+            call(context, "charge");
+            return ship(context, context.version("fee", 2));
+          });
+
+  static List<Owners> owners() {
+    return List.of(Owners.LEADER, Owners.EVERY_NODE);
+  }
+
+  private static WorkflowType<String, String> order(WorkflowCode<String, String> code) {
+    return WorkflowType.of("order", 1, String.class, String.class, code);
+  }
+
+  private void call(WorkflowContext context, String effect) {
+    context.sideEffect(effect, Boolean.class, call -> effects.add(effect + " " + call.workflowId())).call();
+  }
+
+  /** The wait records nothing until the signal arrives. */
+  private String ship(WorkflowContext context, int fee) {
+    if (fee > 0) {
+      call(context, "fee" + fee);
+    }
+    boolean[] paid = {false};
+    context.onSignal("paid", String.class, (String note) -> paid[0] = true);
+    context.await(() -> paid[0]);
+    return "fee " + fee;
+  }
+
+  private static SimulatedCluster open(Owners owners, WorkflowType<?, ?> type) {
+    return SimulatedCluster.of(3).owners(owners).register(type).build().open();
+  }
+
+  /** Makes a node the leader, and lets the slots spread. */
+  static void lead(SimulatedCluster cluster, int node) {
+    if (!cluster.leader().equals("n" + node)) {
+      cluster.engine(cluster.session().control().active()).transferLeadership(node);
+    }
+    cluster.session().runFor(Duration.ofSeconds(3), () -> false);
+    assertThat(cluster.leader()).isEqualTo("n" + node);
+  }
+
+  /** Starts enough runs for every node to own some, and lets them reach their wait. */
+  private List<SimulatedRun<String>> start(SimulatedCluster cluster, String prefix) {
+    List<SimulatedRun<String>> runs = IntStream.range(0, 6).mapToObj(i -> cluster.start(unmarked, prefix + i, "")).toList();
+    cluster.advance(MOMENT);
+    return runs;
+  }
+
+  private static List<String> finish(List<SimulatedRun<String>> runs) {
+    runs.forEach(run -> run.signal("paid", ""));
+    return runs.stream().map(SimulatedRun::result).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void runsThatWaitPastANewMarkerKeepTheOldPathAndNewRunsTakeIt(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, unmarked)) {
+      List<SimulatedRun<String>> old = start(cluster, "old");
+      cluster.deploy(marked);
+      List<SimulatedRun<String>> young = start(cluster, "young");
+      cluster.restartAll();
+      cluster.advance(Duration.ofSeconds(5));
+
+      assertThat(finish(old)).containsOnly("fee 0");
+      assertThat(finish(young)).containsOnly("fee 1");
+      assertThat(effects).noneMatch(effect -> effect.startsWith("fee1 old"));
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aPartialRolloutTakesNoMarkerSoOldNodesTakeOverAndItCanBeRolledBack(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, unmarked)) {
+      cluster.deployTo(List.of("n1", "n2"), marked);
+      lead(cluster, 1);
+      List<SimulatedRun<String>> failedOver = start(cluster, "a");
+      List<SimulatedRun<String>> rolledBack = start(cluster, "b");
+      assertThat(cluster.engine(3).views().deployments().pendingMarkers())
+          .containsExactly(new PendingMarker("order", 1, "fee", List.of("n3")));
+
+      lead(cluster, 3);
+      assertThat(finish(failedOver)).containsOnly("fee 0");
+      cluster.rollBack();
+      assertThat(finish(rolledBack)).containsOnly("fee 0");
+      assertThat(IntStream.rangeClosed(1, 3).mapToLong(node -> cluster.engine(node).status().divergences())).containsOnly(0L);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void runsThatPassedTheMarkerDuringARollbackKeepTheOldPathAfterTheNextRollout(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, unmarked)) {
+      cluster.deploy(marked);
+      cluster.deployTo(CANARY, unmarked);
+      List<SimulatedRun<String>> during = start(cluster, "during");
+      cluster.deploy(marked);
+      List<SimulatedRun<String>> after = start(cluster, "after");
+
+      assertThat(finish(during)).containsOnly("fee 0");
+      assertThat(finish(after)).containsOnly("fee 1");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aVersionIsRaisedOnlyOnceAllMembersHaveIt(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, marked)) {
+      cluster.deployTo(List.of("n1", "n2"), markedTwice);
+      List<SimulatedRun<String>> during = start(cluster, "during");
+      cluster.deployTo(List.of("n3"), markedTwice);
+      List<SimulatedRun<String>> after = start(cluster, "after");
+
+      assertThat(finish(during)).containsOnly("fee 1");
+      assertThat(finish(after)).containsOnly("fee 2");
+    }
+  }
+
+  @Test
+  void aRunThatTookAMarkerBlocksOnCodeWithoutThatVersion() {
+    for (WorkflowType<String, String> older : List.of(unmarked, marked)) {
+      assertThatThrownBy(
+              () -> {
+                try (SimulatedCluster cluster = open(Owners.LEADER, older)) {
+                  cluster.deploy(markedTwice);
+                  start(cluster, "r");
+                  cluster.rollBack();
+                }
+              })
+          .hasMessageContaining("began with other code than was deployed")
+          .hasMessageContaining("version of fee")
+          .hasMessageContaining(older.equals(marked) ? "version(\"fee\", 2)" : "changed(\"fee\")");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void runsThatAreQueuedOrDelayedDuringTheRolloutTakeTheMarker(Owners owners) {
+    WorkflowType<String, String> before = order((context, id) -> "old");
+    WorkflowType<String, String> after = order((context, id) -> context.changed("first") ? "new" : "old");
+    try (SimulatedCluster cluster = open(owners, before)) {
+      cluster.client().queues().put("orders", QueueLimits.NONE);
+      cluster.client().queues().pause("orders");
+      var queued = cluster.client().start(before, "queued", "", StartOptions.DEFAULT.withQueue(QueueEntry.in("orders")));
+      var delayed = cluster.client().start(before, "delayed", "", StartOptions.DEFAULT.withDelay(Duration.ofDays(1)));
+      cluster.deploy(after);
+      cluster.advance(MOMENT);
+      cluster.client().queues().resume("orders");
+
+      assertThat(queued.result(Duration.ofDays(2))).isEqualTo("new");
+      assertThat(delayed.result(Duration.ofDays(2))).isEqualTo("new");
+    }
+  }
+
+  @DistributedWorkflow(name = "Shop")
+  static class Before {
+    private final List<String> effects;
+
+    Before(List<String> effects) {
+      this.effects = effects;
+    }
+
+    public String run(String order) {
+      charge();
+      return ship();
+    }
+
+    @SideEffect
+    private void charge() {
+      effects.add("charge");
+    }
+
+    @SideEffect
+    private String ship() {
+      effects.add("ship");
+      return "shipped";
+    }
+  }
+
+  @DistributedWorkflow(name = "Shop")
+  static class After {
+    private final List<String> effects;
+
+    After(List<String> effects) {
+      this.effects = effects;
+    }
+
+    public String run(String order) {
+      charge();
+      if (Workflow.changed("screening")) {
+        return "rejected";
+      }
+      return ship();
+    }
+
+    @SideEffect
+    private void charge() {
+      effects.add("charge");
+    }
+
+    @SideEffect
+    private String ship() {
+      effects.add("ship");
+      return "shipped";
+    }
+  }
+
+  @Test
+  void aRunWhoseEffectWasInFlightPastTheMarkerKeepsTheOldPath() {
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(Before.class, effects).build().open()) {
+      cluster.killLeader(EffectMoment.DURING, "ship");
+      var run = cluster.start(Before::run, "old", "");
+      cluster.session().await("the crash", () -> !cluster.session().control().isUp(1));
+      cluster.deploy(After.class, effects);
+      cluster.restartAll();
+
+      assertThat(run.result()).isEqualTo("shipped");
+      assertThat(effects).containsExactly("charge", "ship", "ship");
+      assertThat(cluster.start(After::run, "young", "").result()).isEqualTo("rejected");
+    }
+  }
+
+  @Test
+  void aBuildIsFullyDeployedOnceEveryMemberHasIt() {
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Before.class, effects).build().open()) {
+      String first = cluster.engine(3).views().deployments().localBuild();
+      cluster.deployTo(CANARY, After.class, effects);
+      String second = cluster.engine(1).views().deployments().localBuild();
+      assertThat(cluster.engine(3).views().deployments().buildOf(1)).isEqualTo(second).isNotEqualTo(first);
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(first);
+
+      cluster.deployTo(List.of("n2", "n3"), After.class, effects);
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(first, second);
+
+      cluster.rollBack();
+      cluster.rollBack();
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(second, first);
+      assertThatThrownBy(cluster::rollBack).hasMessageContaining("no deployment to roll back");
+    }
+  }
+}
