@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * journals that are marked as guarded.
  */
 public final class RunHost implements GuardedRun {
+  private static final long RECENT_REPLAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
   private final RunInfo info;
@@ -83,6 +85,9 @@ public final class RunHost implements GuardedRun {
   /** When this replica was created, on the monotonic clock. */
   private final long createdNanos;
 
+  /** When this replica was created or last retried, on the monotonic clock. */
+  private long replayStartNanos;
+
   private boolean closed;
 
   /** The problem reported while no live node can run the type; otherwise null. */
@@ -99,6 +104,7 @@ public final class RunHost implements GuardedRun {
     blockage = watchdog.new Blockage(this.info);
     residency = new Residency(this, services, sleeping);
     createdNanos = services.runtime().nanoTime();
+    replayStartNanos = createdNanos;
     this.head = head.main();
     revision = head.revision();
     requests = head.requests();
@@ -627,10 +633,14 @@ public final class RunHost implements GuardedRun {
     blockage.block(problem);
   }
 
-  /** Whether a thread is still working through its journal. */
+  /**
+   * Whether the replica was just created or retried, and a thread is still working through its journal. The time limit
+   * keeps callers from waiting for code that loops.
+   */
   public boolean isReplaying() {
     try (ShortLock _ = lock.hold()) {
       return current != null
+          && services.runtime().nanoTime() - replayStartNanos < RECENT_REPLAY_NANOS
           && current.branches().stream()
               .anyMatch(branch -> !branch.isFinished() && branch.isRunning() && !branch.journal().hasBeenActive());
     }
@@ -752,6 +762,7 @@ public final class RunHost implements GuardedRun {
       }
       blockage.clear();
       skipped = !retry;
+      replayStartNanos = services.runtime().nanoTime();
       spawn();
       return true;
     }

@@ -1,0 +1,96 @@
+package io.raftoral.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A command on a blocked run either works, or says that the run remains blocked and what will help. */
+@Timeout(60)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class BlockedRunCommandsTest {
+  /** The runs for which the bug is fixed. */
+  private final Set<String> fixed = ConcurrentHashMap.newKeySet();
+
+  private RaftoralNode node;
+
+  @BeforeAll
+  void startNode(@TempDir Path data) {
+    WorkflowType<String, String> order =
+        WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
+          context.sideEffect("charge", String.class, call -> "charged").call();
+          if (!fixed.contains(context.workflowId())) {
+            throw new NullPointerException("no address");
+          }
+          return context.receive("ship", String.class);
+        });
+    node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(data)
+            .register(order.withSuspendOn(List.of(NullPointerException.class)))
+            .start();
+  }
+
+  @AfterAll
+  void stopNode() {
+    node.close();
+  }
+
+  private CommandResult run(String... args) {
+    return CommandResult.of(Stream.concat(Stream.of(args), Stream.of("--peers", node.address())).toArray(String[]::new));
+  }
+
+  private void awaitBlocked(String id) {
+    await().until(() -> run("workflow", "replicas", id).out().contains("no address"));
+  }
+
+  @Test
+  void commandsThatCannotUnblockTheRunSayWhatWill() {
+    run("workflow", "start", "order", "a", "--input", "\"\"");
+    awaitBlocked("a");
+    for (String command : List.of("retry", "skip")) {
+      CommandResult result = run("workflow", command, "a");
+      assertThat(result.out()).contains("no address", "The run remains blocked", "raftoral workflow terminate a");
+      assertThat(result.exitCode()).isEqualTo(ExitCode.FAILED);
+    }
+    assertThat(run("workflow", "restart", "a", "--position", "1").out())
+        .contains("no address", "The restart has not unblocked the run", "raftoral workflow terminate a");
+    assertThat(run("workflow", "cancel", "a").out()).contains("no address", "takes effect only when", "raftoral workflow terminate a");
+    assertThat(run("workflow", "cancel", "a", "--json").out()).contains("\"blocked\"");
+
+    fixed.add("a");
+    CommandResult retried = run("workflow", "retry", "a");
+    assertThat(retried.out()).doesNotContain("blocked");
+    assertThat(retried.exitCode()).isZero();
+    await().until(() -> run("workflow", "describe", "a", "--json").out().contains("CANCELLED"));
+  }
+
+  @Test
+  void aQueueListsItsBlockedPermitHoldersAndTerminateReleasesThem() {
+    fixed.add("healthy");
+    run("queue", "put", "orders", "--running", "2");
+    Stream.of("healthy", "broken").forEach(id -> run("workflow", "start", "order", id, "--input", "\"\"", "--queue", "orders"));
+    awaitBlocked("broken");
+    assertThat(run("queue", "describe", "orders").out())
+        .containsPattern("broken, since .*, BLOCKED")
+        .doesNotContainPattern("healthy, since .*, BLOCKED")
+        .contains("keep their permits");
+    run("workflow", "terminate", "broken");
+    await().until(() -> !run("queue", "describe", "orders").out().contains("broken"));
+  }
+}
