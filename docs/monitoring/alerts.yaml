@@ -78,6 +78,13 @@ groups:
           summary: "Workflows cannot go on at {{ $labels.node }} of {{ $labels.cluster }}"
           action: "raftoral workflow list --stuck 5m names them, and describe says why: a release without their code, or one that changed it."
 
+      - alert: RaftoralReplayCheckFailed
+        expr: max by (cluster, node) (raftoral_replay_regressions) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The build on {{ $labels.node }} of {{ $labels.cluster }} cannot replay {{ $value }} runs that the previous build can"
+          action: "Stop the rollout. raftoral cluster status names a run and the source line; roll back, or deploy compatible code."
+
       - alert: RaftoralRunsQuarantined
         expr: max by (cluster, node) (raftoral_engine_runs_quarantined) > 0
         labels: {severity: critical}

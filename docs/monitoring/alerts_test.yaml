@@ -277,6 +277,19 @@ tests:
         exp_samples:
           - {labels: '{node="n1"}', value: 1}
 
+  - name: a regression alerts, and a check that passes does not
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_replay_regressions{cluster="c", node="n1"}', values: "0+0x9 18+0x9 0+0x20"}
+      - {series: 'raftoral_replay_gated{cluster="c", node="n1"}', values: "1+0x19 0+0x20"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="RaftoralReplayCheckFailed"}', eval_time: 5m, exp_samples: []}
+      - expr: count by (node) (ALERTS{alertname="RaftoralReplayCheckFailed", alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{node="n1"}', value: 1}
+      - {expr: 'ALERTS{alertname="RaftoralReplayCheckFailed"}', eval_time: 30m, exp_samples: []}
+
   - name: a quarantined run is reported until it is released
     interval: 1m
     input_series:

@@ -34,6 +34,7 @@ class RoomsTest {
               ".replica",
               ".operation",
               ".lifecycle",
+              ".deploy",
               ".schedule",
               ".index",
               "")

@@ -27,6 +27,7 @@ public final class ClientCommands {
         .addSubcommand(new DescribeCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ListCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new HistoryCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ExportCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Look(screen, new ConnectionOptions(environment)))
@@ -70,6 +71,7 @@ public final class ClientCommands {
     return new CommandLine(new ClusterGroup())
         .addSubcommand(new StatusCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new MemberCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Add(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Promote(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)));

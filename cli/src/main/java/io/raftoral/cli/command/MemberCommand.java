@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster add}, {@code promote} and {@code remove}. */
+/** {@code cluster add}, {@code promote}, {@code remove} and {@code accept-build}. */
 abstract class MemberCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -86,6 +86,28 @@ abstract class MemberCommand implements Callable<Integer> {
     String change(RaftoralClient cluster) {
       cluster.removeNode(node);
       return node + " is no member any more";
+    }
+  }
+
+  @Command(
+      name = "accept-build",
+      description = {
+        "Let a node take work although its replay check has failed. Runs that it cannot replay will block.",
+        "Other nodes with the same build follow while this node is running."
+      },
+      mixinStandardHelpOptions = true)
+  static final class AcceptBuild extends MemberCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node.")
+    private String node = "";
+
+    AcceptBuild(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.acceptBuild(node);
+      return "The build of " + node + " is accepted";
     }
   }
 

@@ -14,6 +14,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ReplayCheck;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -129,6 +130,12 @@ public final class NodeCommand implements Callable<Integer> {
   private boolean safeMode;
 
   @Option(
+      names = "--replay-check",
+      paramLabel = "MODE",
+      description = "What a new build does about open runs that it cannot replay: OFF, REPORT (default) or ENFORCE.")
+  private ReplayCheck replayCheck = ReplayCheck.REPORT;
+
+  @Option(
       names = "--effects-url",
       paramLabel = "URL",
       description = "POST the side effects of the sample workflows there, as JSON.")
@@ -202,7 +209,7 @@ public final class NodeCommand implements Callable<Integer> {
     if (keys != null) {
       builder.valueCodec(AesGcm.withKeysIn(keys));
     }
-    builder.safeMode(safeMode);
+    builder.safeMode(safeMode).replayCheck(replayCheck);
     if (insecure) {
       builder.insecure();
     }

@@ -114,6 +114,7 @@ final class StatusCommand implements Callable<Integer> {
           .put("freeDiskBytes", node.freeDiskBytes() < 0 ? null : node.freeDiskBytes())
           .put("console", node.console())
           .put("format", node.format() == 0 ? null : node.format());
+      BuildRows.put(shown, node.build());
       ArrayNode labels = shown.putArray("labels");
       node.labels().forEach(labels::add);
       ArrayNode warnings = shown.putArray("warnings");
@@ -169,6 +170,7 @@ final class StatusCommand implements Callable<Integer> {
               Cell.of(node.endedRuns())));
     }
     screen.table(table);
+    BuildRows.print(screen, status);
     for (NodeStatus node : status.nodes()) {
       if (!node.labels().isEmpty()) {
         screen.line("Labels of " + node.node() + ": " + String.join(", ", node.labels()));

@@ -38,6 +38,7 @@ public final class NodeBuilder {
   private @Nullable TlsSource tls;
   private boolean insecure;
   private boolean safeMode;
+  private ReplayCheck replayCheck = ReplayCheck.REPORT;
   private boolean weaving = true;
   private LintPolicy lint = LintPolicy.DEFAULT;
   private Duration electionTimeout = Duration.ofSeconds(1);
@@ -190,6 +191,16 @@ public final class NodeBuilder {
    */
   public NodeBuilder safeMode(boolean enabled) {
     safeMode = enabled;
+    return this;
+  }
+
+  /**
+   * Sets what the node does when it starts with a new build of the workflow code. Unless the check is off, it replays
+   * the open runs, including sleeping ones, without side effects, and reports the result in
+   * {@link NodeStatus#build()}. Default: {@link ReplayCheck#REPORT}.
+   */
+  public NodeBuilder replayCheck(ReplayCheck check) {
+    replayCheck = Objects.requireNonNull(check, "check");
     return this;
   }
 
@@ -541,7 +552,8 @@ public final class NodeBuilder {
             interceptors,
             clientInterceptors,
             valueCodec,
-            safeMode));
+            safeMode,
+            replayCheck));
     started = node;
     return node;
   }

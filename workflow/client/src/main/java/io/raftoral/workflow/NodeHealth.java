@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param blockedRuns the number of runs that are blocked on this node
  * @param stuckRuns the number of runs with a thread on this node that is stuck in workflow code
  * @param problems conditions that currently limit the node; empty if there are none
+ * @param gated whether an {@linkplain ReplayCheck#ENFORCE enforced} replay check has kept work away from the node since
+ *     it started. A readiness probe must fail while this is true; once false, it stays false
  */
 public record NodeHealth(
     @Nullable String failure,
@@ -28,10 +30,27 @@ public record NodeHealth(
     long openRuns,
     long blockedRuns,
     long stuckRuns,
-    List<NodeProblem> problems) {
+    List<NodeProblem> problems,
+    boolean gated) {
   /** Copies the list. */
   public NodeHealth {
     problems = List.copyOf(problems);
+  }
+
+  /** Creates a health snapshot of a node that is not gated. */
+  public NodeHealth(
+      @Nullable String failure,
+      @Nullable String leader,
+      boolean leads,
+      long term,
+      boolean caughtUp,
+      long appliedIndex,
+      long applyLag,
+      long openRuns,
+      long blockedRuns,
+      long stuckRuns,
+      List<NodeProblem> problems) {
+    this(failure, leader, leads, term, caughtUp, appliedIndex, applyLag, openRuns, blockedRuns, stuckRuns, problems, false);
   }
 
   /** Creates a health snapshot without problems. */
@@ -46,7 +65,7 @@ public record NodeHealth(
       long openRuns,
       long blockedRuns,
       long stuckRuns) {
-    this(failure, leader, leads, term, caughtUp, appliedIndex, applyLag, openRuns, blockedRuns, stuckRuns, List.of());
+    this(failure, leader, leads, term, caughtUp, appliedIndex, applyLag, openRuns, blockedRuns, stuckRuns, List.of(), false);
   }
 
   /**

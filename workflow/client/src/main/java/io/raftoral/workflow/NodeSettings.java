@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param clientInterceptors the interceptors for the node's own clients
  * @param valueCodec encodes values for storage; null to store them unencoded
  * @param safeMode see {@code NodeBuilder.safeMode}
+ * @param replayCheck see {@code NodeBuilder.replayCheck}
  */
 public record NodeSettings(
     String cluster,
@@ -65,7 +66,8 @@ public record NodeSettings(
     List<WorkflowInterceptor> interceptors,
     List<ClientInterceptor> clientInterceptors,
     @Nullable ValueCodec valueCodec,
-    boolean safeMode) {
+    boolean safeMode,
+    ReplayCheck replayCheck) {
 
   /** The maximum number of initial members. More voters would slow every commit without a practical gain in safety. */
   public static final int MAX_PEERS = 15;

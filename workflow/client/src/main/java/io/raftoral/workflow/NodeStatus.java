@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param format the format version of the log and state, which increases once every member supports a newer one; 0 for
  *     older releases
  * @param labels the node's {@linkplain NodeBuilder#label labels}, sorted; empty for older releases
+ * @param build the node's build and replay check; null for older releases
  */
 public record NodeStatus(
     String node,
@@ -46,7 +47,36 @@ public record NodeStatus(
     @Nullable String console,
     double share,
     int format,
-    List<String> labels) {
+    List<String> labels,
+    @Nullable BuildStatus build) {
+
+  /** Creates a status without a build. */
+  public NodeStatus(
+      String node,
+      String address,
+      boolean reachable,
+      String role,
+      long term,
+      @Nullable String leader,
+      boolean active,
+      long commitIndex,
+      long appliedIndex,
+      long digestIndex,
+      String stateDigest,
+      long openRuns,
+      long endedRuns,
+      long freeDiskBytes,
+      List<String> warnings,
+      @Nullable Long clockAheadMs,
+      long blockedRuns,
+      @Nullable String console,
+      double share,
+      int format,
+      List<String> labels) {
+    this(
+        node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
+        endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, share, format, labels, null);
+  }
 
   /** Creates a status without a format or labels, whose share is 1 if the node is active and 0 otherwise. */
   public NodeStatus(

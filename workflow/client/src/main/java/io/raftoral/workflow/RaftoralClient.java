@@ -534,6 +534,17 @@ public interface RaftoralClient extends AutoCloseable {
    */
   void removeNode(String name);
 
+  /**
+   * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed. Runs that its build
+   * cannot replay will block. Other nodes that start with the same build are accepted too, while a node that has
+   * accepted it is running.
+   *
+   * @throws RefusedException with code {@code BAD_REQUEST} if the node is not a member
+   */
+  default void acceptBuild(String node) {
+    throw new UnsupportedOperationException("this client cannot accept the build of " + node);
+  }
+
   /** Returns the status that each node reports for itself. Unresponsive nodes are marked as such. */
   ClusterStatus clusterStatus();
 

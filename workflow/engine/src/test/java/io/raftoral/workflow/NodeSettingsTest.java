@@ -102,6 +102,7 @@ class NodeSettingsTest {
     HostPort own = HostPort.parse("listen", peers.getOrDefault(name, ""));
     return new NodeSettings(
         "c", name, own, own, parsed, List.of(), Path.of("x"), null, false, Duration.ofSeconds(1), Duration.ofSeconds(1),
-        RunLimits.DEFAULT, 10, 10, 1 << 20, LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(), NodeListener.NONE, List.of(), List.of(), null, false);
+        RunLimits.DEFAULT, 10, 10, 1 << 20, LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(), NodeListener.NONE, List.of(), List.of(), null, false,
+        ReplayCheck.REPORT);
   }
 }

@@ -49,6 +49,7 @@ final class PropertyMapping {
             .dataDir(data)
             .insecure(properties.insecure())
             .safeMode(properties.safeMode())
+            .replayCheck(properties.replayCheck())
             .electionTimeout(properties.electionTimeout())
             .clientTimeout(properties.client().timeout())
             .maxPayloadBytes(Math.toIntExact(properties.limits().payload().toBytes()))

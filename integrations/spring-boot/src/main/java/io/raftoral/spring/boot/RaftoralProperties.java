@@ -3,6 +3,7 @@ package io.raftoral.spring.boot;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunStatus;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +45,7 @@ import org.springframework.util.unit.DataSize;
  * @param safeMode whether the node starts without executing workflow code, so that runs which kill it can be terminated
  * @param retentionRules retention periods of some finished runs, each with a period and a workflow type, a final status or both
  * @param logStore where the Raft log is stored: segments or rocksdb; a restart with the other value migrates the log
+ * @param replayCheck what a node with a new build does about open runs that it cannot replay: off, report, or enforce to stay unready
  */
 @ConfigurationProperties("raftoral")
 public record RaftoralProperties(
@@ -73,7 +75,8 @@ public record RaftoralProperties(
     @DefaultValue Map<String, Queue> queues,
     @DefaultValue("false") boolean safeMode,
     @DefaultValue List<RetentionRule> retentionRules,
-    @DefaultValue("segments") LogStoreType logStore) {
+    @DefaultValue("segments") LogStoreType logStore,
+    @DefaultValue("report") ReplayCheck replayCheck) {
 
   /** What the properties say. */
   @ConstructorBinding
@@ -135,7 +138,7 @@ public record RaftoralProperties(
     this(
         enabled, mode, cluster, node, peers, join, listen, advertise, console, dataDir, ssl, insecure, electionTimeout, client,
         shutdown, workflows, limits, logSize, retention, health, owners, labels, encryptionKeys, queues, false, List.of(),
-        LogStoreType.SEGMENTS);
+        LogStoreType.SEGMENTS, ReplayCheck.REPORT);
   }
 
   /**

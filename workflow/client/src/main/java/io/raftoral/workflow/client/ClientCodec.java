@@ -181,6 +181,8 @@ public final class ClientCodec {
                   .setAppliedIndex(ask.appliedIndex())
                   .setLongRunning(wrap(ask.longRunning().toByteArray()))
                   .addAllGone(ask.gone()));
+      case Request.ReplayRuns replay -> out.setReplayRuns(BuildCodec.encode(replay));
+      case Request.AcceptBuild accept -> out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
       case Request.Bundle bundle ->
           out.setBundle(
               ClientProto.Bundle.newBuilder()
@@ -332,6 +334,8 @@ public final class ClientCodec {
                 Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getBusy(), ask.getUrgent(), ask.getAppliedIndex(),
                 BitSet.valueOf(ask.getLongRunning().toByteArray()), ask.getGoneList());
           }
+          case REPLAY_RUNS -> BuildCodec.decode(in.getReplayRuns());
+          case ACCEPT_BUILD -> new Request.AcceptBuild(in.getAcceptBuild().getNode());
           case BUNDLE ->
               new Request.Bundle(
                   Holder.decode(in.getBundle().getHolder()),
@@ -394,6 +398,7 @@ public final class ClientCodec {
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
       }
+      case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
       case Answer.Taken taken ->
           out.setTaken(ClientProto.Taken.newBuilder().addAllIndexes(taken.indexes()).setRefusal(taken.refusal()));
     }
@@ -439,6 +444,7 @@ public final class ClientCodec {
                   BitSet.valueOf(in.getPermit().getOf().toByteArray()),
                   in.getPermit().getOthersBusy(),
                   BitSet.valueOf(in.getPermit().getGrace().toByteArray()));
+          case REPLAYED -> BuildCodec.decode(in.getReplayed());
           case TAKEN -> new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException("it answers with what only newer releases know: upgrade this program");

@@ -189,6 +189,9 @@ final class ClusterCodec {
     if (status.clockAheadMs() != null) {
       out.setClockAheadMs(status.clockAheadMs());
     }
+    if (status.build() != null) {
+      out.setBuild(BuildCodec.encode(status.build()));
+    }
     if (status.console() != null) {
       out.setConsole(status.console());
     }
@@ -223,7 +226,8 @@ final class ClusterCodec {
         in.hasConsole() ? in.getConsole() : null,
         in.hasShare() ? in.getShare() : in.getActive() ? 1 : 0,
         in.getFormat(),
-        in.getLabelsList());
+        in.getLabelsList(),
+        in.hasBuild() ? BuildCodec.decode(in.getBuild()) : null);
   }
 
   static ClientProto.ClusterStatus encode(ClusterStatus status) {

@@ -342,6 +342,11 @@ public final class ProtocolClient implements RaftoralClient {
     accepted(new Request.ChangeMember(Request.ChangeMember.Kind.REMOVE, name, "", false));
   }
 
+  @Override
+  public void acceptBuild(String node) {
+    var ignored = ask(new Request.AcceptBuild(node), Answer.Accepted.class);
+  }
+
   private void accepted(Request.Command command) {
     var ignored = ask(command, Answer.Accepted.class);
   }

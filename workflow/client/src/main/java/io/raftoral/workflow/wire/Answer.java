@@ -287,6 +287,14 @@ public sealed interface Answer {
    */
   record Taken(List<Long> indexes, String refusal) implements Answer {}
 
+  /**
+   * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested again.
+   *
+   * @param gated whether the responding node takes no work; it then replays nothing
+   * @param accepted whether an operator has accepted its build
+   */
+  record Replayed(boolean gated, boolean accepted, List<Long> replayed, List<Long> failed) implements Answer {}
+
   /** Answers {@link Request.AskNode}. */
   record Node(NodeStatus status) implements Answer {}
 }

@@ -217,6 +217,15 @@ public sealed interface Request {
    */
   record Bundle(Holder holder, long term, long number, List<byte[]> commands) implements OfOwner {}
 
+  /** Asks a peer to replay runs that block on the sender. Unlike other owner requests, it may go to any member. */
+  record ReplayRuns(Holder holder, List<Run> runs) implements OfOwner {
+    /** The location of a run in the state. */
+    public record Run(int slot, long number) {}
+  }
+
+  /** Overrides the replay check of the named node. Any node forwards it there. */
+  record AcceptBuild(String node) implements Request {}
+
   /**
    * Hands a value to a run, once a request id.
    *

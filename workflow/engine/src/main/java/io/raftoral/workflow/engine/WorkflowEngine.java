@@ -16,6 +16,7 @@ import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
@@ -25,8 +26,10 @@ import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
+import io.raftoral.workflow.engine.deploy.ReplayGate;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.SearchableFields;
+import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.owners.Ownership;
@@ -39,10 +42,12 @@ import io.raftoral.workflow.engine.schedule.DueAlarm;
 import io.raftoral.workflow.engine.schedule.Scheduler;
 import io.raftoral.workflow.engine.state.apply.Applier;
 import io.raftoral.workflow.engine.state.apply.OpenBatch;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
@@ -104,12 +109,14 @@ public final class WorkflowEngine implements StateMachine {
 
   /** The components that exist only once the engine is bound to its group. */
   private record BoundComponents(
-      Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatUpgrader formatUpgrader) {}
+      Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatUpgrader formatUpgrader,
+      ReplayGate gate) {}
 
   /** The channel for requests to other nodes. */
   private volatile PeerChannel peerChannel = PeerChannel.NONE;
 
   private volatile CrashGuard crashGuard;
+  private volatile ReplayCheck replayCheck = ReplayCheck.OFF;
 
   /**
    * Opens the engine on the group's state in {@code store}. Nothing runs before {@link #bind}.
@@ -166,6 +173,30 @@ public final class WorkflowEngine implements StateMachine {
    * Binds the engine to its group and resumes the open runs. Call this right after the driver has opened the group.
    */
   public void bind(Group group) {
+    assemble(group);
+    Ownership ownership = components().ownership;
+    Runs runs = components().runs;
+    requests.bind(components().proposer, ownership, runs);
+    healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
+    healthChecks.register("quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
+    ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
+    ReplayGate gate = components().gate;
+    healthChecks.register("replay-check", NodeProblem.Severity.DEGRADED, gate::problem);
+    runs.setBlockedObserver(gate::onReplicaBlocked);
+    gate.start();
+    runs.startReplicas(reader.awakeRuns());
+    new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
+    restoreQueueAlarms();
+    ownership.onMembersChanged();
+  }
+
+  /** Binds the engine to no group, so that it can only replay the stored runs. Call this instead of {@link #bind}. */
+  public JournalReplays bindForReplay() {
+    assemble(new DetachedGroup(config.group()));
+    return components().runs.replays();
+  }
+
+  private void assemble(Group group) {
     EngineConfig.Sharing sharing = config.sharing();
     Ownership ownership =
         new Ownership(
@@ -194,15 +225,8 @@ public final class WorkflowEngine implements StateMachine {
             new Scheduler(runtime, proposer, reader, capabilities, clock, requests::acceptsStarts),
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
-            new FormatUpgrader(runtime, proposer, capabilities, clock));
-    requests.bind(proposer, ownership, runs);
-    healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
-    healthChecks.register("quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
-    ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
-    runs.startReplicas(reader.awakeRuns());
-    new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
-    restoreQueueAlarms();
-    ownership.onMembersChanged();
+            new FormatUpgrader(runtime, proposer, capabilities, clock),
+            new ReplayGate(replayCheck, config, runtime, reader, runs.replays(), capabilities, peerChannel, new GatedNode()));
   }
 
   private @Nullable Runs runs() {
@@ -306,7 +330,19 @@ public final class WorkflowEngine implements StateMachine {
 
   /** Serves an ownership request from another node. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
-    return components().ownership.serve(request);
+    return request instanceof Request.ReplayRuns replay
+        ? CompletableFuture.completedFuture(components().gate.serve(replay))
+        : components().ownership.serve(request);
+  }
+
+  /** Sets the mode of the replay check, which is off by default. Call this before {@link #bind}. */
+  public void setReplayCheck(ReplayCheck mode) {
+    replayCheck = mode;
+  }
+
+  /** Returns the replay check of this node's build. */
+  public ReplayGate replayGate() {
+    return components().gate;
   }
 
   /** Whether no run has started yet and the initial distribution of slots across the nodes is still in progress. */
@@ -426,6 +462,55 @@ public final class WorkflowEngine implements StateMachine {
     leadership.transfer(now.group, now.proposer, now.runs, node);
   }
 
+  /** This engine as its replay check sees it. */
+  private final class GatedNode implements ReplayGate.Node {
+    private volatile long transferredTerm;
+
+    @Override
+    public boolean isCaughtUp() {
+      return !crashGuard.isRecovering() && capabilities.deployments().isAnnounced();
+    }
+
+    @Override
+    public boolean isSafeMode() {
+      return crashGuard.isSafeMode();
+    }
+
+    @Override
+    public long leader() {
+      return leadership.role().leader();
+    }
+
+    @Override
+    public boolean canOwn(long member) {
+      return ownership().isShared() || configuration.voters().contains(member);
+    }
+
+    @Override
+    public long openRuns() {
+      return openRuns;
+    }
+
+    @Override
+    public void setGated(boolean gated) {
+      ownership().setGated(gated);
+      if (!gated && components().proposer.isLeader()) {
+        // Only the apply thread may change ownership, so give it an entry to apply. Waking no run has no effect.
+        byte[] noOp = CommandCodec.encode(new Command.Wake(clock.nowMs(), RunInfo.Origin.NO_RUN, 0));
+        components().group.propose(noOp, Group.ProposalListener.IGNORE);
+      }
+    }
+
+    @Override
+    public void handOverIfSoleOwner(long successor) {
+      long term = components().proposer.leaderTerm();
+      if (term != Proposer.PASSIVE && term != transferredTerm && !ownership().isShared()) {
+        transferredTerm = term;
+        transferLeadership(successor);
+      }
+    }
+  }
+
   // --------------------------------------------------------------------------------------- state machine
 
   @Override
@@ -479,6 +564,9 @@ public final class WorkflowEngine implements StateMachine {
     publishAppliedState();
     components().proposer.applied(appliedIndex);
     components().ownership.onApplied(batch);
+    if (components().ownership.releaseHoldIfUngated()) {
+      bound.ownershipChanged();
+    }
     activateIfReady();
     openBatch.writeIfLarge();
   }
@@ -514,7 +602,12 @@ public final class WorkflowEngine implements StateMachine {
           latencies.runEnded(ended.info().type(), ended.status(), ended.durationMs());
         }
       }
-      case Applied.Announced announced -> capabilities.announced(announced.node());
+      case Applied.Announced(Command.NodeTypes node) -> {
+        capabilities.announced(node);
+        if (node.name().equals(config.node()) && !node.types().equals(views.announcedTypes())) {
+          components().gate.onEarlierAnnouncementApplied();
+        }
+      }
       case Applied.ScheduleChanged schedule -> components().scheduler.changed(schedule);
       case Applied.QueueDue due -> {
         components().queueAlarm.setDeadline(due.queue(), due.dueMs());
@@ -680,6 +773,7 @@ public final class WorkflowEngine implements StateMachine {
     stopped = true;
     BoundComponents now = components;
     if (now != null) {
+      now.gate.stop();
       now.ownership.stop();
       now.runs.stop(abandon);
     }

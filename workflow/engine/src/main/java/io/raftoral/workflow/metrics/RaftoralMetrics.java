@@ -383,6 +383,17 @@ public final class RaftoralMetrics implements MeterBinder {
     to.liveGauge(
         "raftoral.engine.runs.quarantined", "Runs that this node does not execute because they killed its process",
         now -> now.engine().quarantinedRuns());
+    to.liveGauge(
+        "raftoral.replay.gated", "1 while the replay check keeps work away from this node", now -> now.build().gated() ? 1 : 0);
+    to.liveGauge(
+        "raftoral.replay.regressions", "Runs that this build cannot replay although another member's can",
+        now -> now.build().regressions());
+    to.liveGauge(
+        "raftoral.replay.blocked", "Runs that the replay check could not replay, including regressions",
+        now -> now.build().blockedRuns());
+    to.liveGauge(
+        "raftoral.replay.unchecked", "Open runs that the replay check has not reached, or whose replay was inconclusive",
+        now -> now.build().totalRuns() - now.build().checkedRuns() + now.build().inconclusiveRuns());
     to.counter(
         "raftoral.engine.divergences", "Mismatches between workflow code and the journal on this node",
         now -> now.engine().divergences());

@@ -324,6 +324,11 @@ final class EngineReplica implements Replica {
   }
 
   @Override
+  public void acceptBuild() {
+    engine.replayGate().accept();
+  }
+
+  @Override
   public SnapshotView openSnapshotView() {
     return engine.backupView();
   }
@@ -368,7 +373,8 @@ final class EngineReplica implements Replica {
         console,
         engineStatus.share(),
         engine.views().format(),
-        labels);
+        labels,
+        engine.replayGate().statusWithMarkers());
   }
 
   /** Returns all current warnings about this node for operators. */

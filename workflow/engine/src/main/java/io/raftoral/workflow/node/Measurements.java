@@ -5,6 +5,7 @@ import io.raftoral.raft.driver.RaftDriver.DriverStats;
 import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.transport.TransportStats;
+import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.EngineStatus;
@@ -35,6 +36,7 @@ import java.util.stream.Stream;
  * @param expiredLeases how many leases of workers have expired, by task name
  * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
+ * @param build the result of the replay check
  */
 public record Measurements(
     String cluster,
@@ -58,7 +60,8 @@ public record Measurements(
     TaskStatus tasks,
     Map<String, Long> expiredLeases,
     int warnings,
-    List<HealthChecks.CheckResult> healthChecks) {
+    List<HealthChecks.CheckResult> healthChecks,
+    BuildStatus build) {
   /** Returns the tag values of all rejection causes. */
   public static List<String> refusalCauses() {
     return Stream.of(Refusal.values()).map(Measurements::causeTag).toList();

@@ -132,6 +132,7 @@ final class NodeComponents {
       group = replication.group();
       engine.peerChannel((node, request) -> members.request(node, request, timeoutMs(request, settings.electionTimeout())));
       engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
+      engine.setReplayCheck(settings.replayCheck());
       engine.bind(group);
       engine.ownership().observeConnections(new TransportConnections(transport));
 
@@ -222,7 +223,8 @@ final class NodeComponents {
         engine.requests().tasks().status(),
         engine.requests().tasks().expiredLeases(),
         replica.warnings().size(),
-        engine.healthChecks().results());
+        engine.healthChecks().results(),
+        engine.replayGate().status());
   }
 
   /** Returns the port that was actually bound. */

@@ -18,6 +18,7 @@ import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.NodeProvider;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ReplayReport;
 import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateImage;
@@ -90,6 +91,11 @@ public final class NodeStarter implements NodeProvider {
     HardState amnesic = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
     restoreDirectory(node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, amnesic);
     return backup;
+  }
+
+  @Override
+  public ReplayReport replay(Replay replay) {
+    return new FileReplay(replay).run();
   }
 
   private static Identity identity(Restored node) {

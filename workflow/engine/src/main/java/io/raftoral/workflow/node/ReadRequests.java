@@ -54,6 +54,7 @@ final class ReadRequests {
         respondWhenDone(clusterReads.clusterStatus(ask.brief(), pending.deadline()), pending, Answer.Cluster::new);
         failAtDeadline(pending, "timed out while querying the other nodes");
       }
+      case Request.AcceptBuild accept -> acceptBuild(accept, pending);
       case Request.AskMembers ask -> {
         if (ask.newest()) {
           read(pending, replica::members);
@@ -83,6 +84,33 @@ final class ReadRequests {
           return null;
         },
         0);
+  }
+
+  /** Changes only the named node's memory, so it needs no leader. */
+  private void acceptBuild(Request.AcceptBuild request, RequestServer.PendingRequest pending) {
+    ClusterMember target = member(request.node());
+    if (target != null && members.isSelf(target)) {
+      replica.acceptBuild();
+      pending.answer().complete(new Answer.Accepted());
+    } else if (target == null || pending.forwarded()) {
+      String why = "\"" + request.node() + "\" is not a member of the cluster; raftoral cluster status lists the members";
+      pending.answer().complete(new Answer.Refused(Refusal.BAD_REQUEST, why));
+    } else {
+      Answer unreachable = new Answer.Refused(Refusal.UNAVAILABLE, "node " + target.name() + " is not reachable");
+      Futures.whenDone(
+          members.request(target.id(), request, pending.deadline().leftMs()),
+          pending.answer()::complete,
+          _ -> pending.answer().complete(unreachable));
+    }
+  }
+
+  private @Nullable ClusterMember member(String name) {
+    for (ClusterMember member : members.all()) {
+      if (member.name().equals(name)) {
+        return member;
+      }
+    }
+    return null;
   }
 
   private void backup(Request.TakeBackup backup, RequestServer.PendingRequest pending) {

@@ -103,4 +103,7 @@ interface Replica {
 
   /** Returns this node's status, including the given digest. */
   CompletableFuture<NodeStatus> status(StateImage.Digest digest);
+
+  /** Overrides this node's replay check. */
+  default void acceptBuild() {}
 }

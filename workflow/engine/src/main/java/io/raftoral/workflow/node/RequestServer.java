@@ -428,6 +428,7 @@ final class RequestServer implements RequestHandler {
       case Request.AskQueues _ -> "the queues";
       case Request.OfWorker worker -> "the tasks of " + worker.node();
       case Request.AskCluster _, Request.AskNode _, Request.AskMembers _ -> "the status";
+      case Request.AcceptBuild accept -> "the acceptance of the build of " + accept.node();
       case Request.OfOwner owner -> "owner " + owner.holder() + "'s request";
     };
   }

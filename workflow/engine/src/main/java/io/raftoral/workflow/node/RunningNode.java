@@ -216,7 +216,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         engine.openRuns(),
         engine.blockedRuns(),
         engine.stuckRuns(),
-        components.engine.healthChecks().problems());
+        components.engine.healthChecks().problems(),
+        components.engine.replayGate().withholdsReadiness());
   }
 
   /** Requests a fresh commit index and returns the last reported one. Waits only while none has been reported. */

@@ -14,6 +14,7 @@ import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
@@ -98,6 +99,7 @@ final class TestCluster {
     @Nullable CrashStore crashes;
 
     boolean safeMode;
+    ReplayCheck replayCheck = ReplayCheck.OFF;
 
     /** While true it applies nothing, and does all else. */
     boolean hangs;
@@ -137,6 +139,7 @@ final class TestCluster {
       if (crashes != null) {
         opened.guardAgainstCrashes(crashes, safeMode);
       }
+      opened.setReplayCheck(replayCheck);
       opened.bind(group);
       opened.ownership().observeConnections(new Connections());
       opened.setDivergenceReporter(report -> later(() -> tellLeader(report)));
@@ -287,6 +290,11 @@ final class TestCluster {
       node.believesToLead = leader == id;
       node.engine.roleChanged(new RoleChange(term, leader, leader == id, leader == id ? quietNanos : 0));
     }
+  }
+
+  /** Tells a node that it has lost contact with the leader. */
+  void tellNoLeader(int id) {
+    engine(id).roleChanged(new RoleChange(term, 0, false, 0));
   }
 
   void tellRoleIfUp(int id) {

@@ -11,6 +11,7 @@ import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
@@ -42,7 +43,8 @@ final class OddMachines implements AutoCloseable {
               new NodeSettings(
                   "c", name, address, address, peers, List.of(), directory.resolve(name), null, false,
                   TestCluster.ELECTION_TIMEOUT, Duration.ofSeconds(5), RunLimits.DEFAULT, 100, 10, 64 << 20,
-                  LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(type), NodeListener.NONE, List.of(), List.of(), null, false);
+                  LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(type), NodeListener.NONE, List.of(), List.of(), null, false,
+                  ReplayCheck.REPORT);
           nodes.put(name, RunningNode.start(settings, machines.apply(name)));
         });
   }

@@ -86,6 +86,7 @@ public final class Runs {
   private final Retention retention;
   private final SlotHandoff slotHandoff;
   private final VersionProbe versionProbe;
+  private final JournalReplays replays;
   private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
   /** The node ID of the last known leader. */
@@ -124,6 +125,7 @@ public final class Runs {
     retention = new Retention(services);
     slotHandoff = new SlotHandoff(services, hosts.values());
     versionProbe = new VersionProbe(services, sleeping);
+    replays = new JournalReplays(services, sleeping);
   }
 
   // ------------------------------------------------------------------------------------- the apply thread
@@ -426,6 +428,7 @@ public final class Runs {
     watchdog.stop();
     memory.stop();
     versionProbe.stop(abandon);
+    replays.stop(abandon);
     services.permits().stop();
     services.tasks().stop();
     hosts.values().forEach(host -> host.stop(abandon));
@@ -669,5 +672,15 @@ public final class Runs {
   /** Returns how long the oldest side effect in flight has been running, or 0 if there is none. */
   public long oldestEffectMs() {
     return services.effectGuard().oldestEffectAgeNanos() / NANOS_PER_MS;
+  }
+
+  /** The service that replays stored runs without side effects. */
+  public JournalReplays replays() {
+    return replays;
+  }
+
+  /** Sets the callback for replicas that become blocked. It must be fast: the run's lock is held. */
+  public void setBlockedObserver(Consumer<RunInfo> observer) {
+    watchdog.setBlockedObserver(observer);
   }
 }

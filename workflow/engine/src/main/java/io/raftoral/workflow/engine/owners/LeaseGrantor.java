@@ -397,7 +397,7 @@ final class LeaseGrantor {
    */
   private void bootstrapTable() {
     LastRenewal own = renewals.get(self);
-    if (!bootstrapping && own != null && own.grantCount > 0 && policy.isEveryNodeEnabled()) {
+    if (!bootstrapping && own != null && own.grantCount > 0 && !own.request.leaving() && policy.isEveryNodeEnabled()) {
       bootstrapping = true;
       propose(List.of(new Assignment(new BitSet(), self)), List.of(), index -> {}, () -> bootstrapping = false);
     }

@@ -67,6 +67,12 @@ public final class Ownership {
   private volatile long leader = Message.NOBODY;
   private volatile long appliedIndex;
 
+  /** Whether the replay check keeps work away from this process. */
+  private volatile boolean gated;
+
+  /** The term in which this node became leader while gated, until it is ungated. Confined to the apply thread. */
+  private long heldTerm = PASSIVE;
+
   /** The capabilities and ownership settings that the members have announced. */
   public interface Policy {
     /** Whether every member supports and has enabled executing workflows on every node. */
@@ -256,6 +262,7 @@ public final class Ownership {
         }
         yield grantor.handleRenewal(question);
       }
+      case Request.ReplayRuns _ -> throw new IllegalArgumentException("the replay check serves this request");
       case Request.Bundle bundle -> relayReceiver.receive(bundle);
     };
   }
@@ -276,9 +283,30 @@ public final class Ownership {
 
   /** Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
   public void setLeaderTerm(long term) {
-    leaderTerm = term;
+    heldTerm = gated ? term : PASSIVE;
+    leaderTerm = heldTerm == PASSIVE ? term : PASSIVE;
     relayReceiver.setLeaderTerm(term);
     grantor.setLeaderTerm(term);
+  }
+
+  /**
+   * Starts or stops keeping work away from this process. Its slots move to other processes that can take them. Without
+   * owners, it executes nothing in a term that begins while it is gated. A term in which it has executed workflows
+   * must end by a transfer instead, because an epoch cannot be resumed. Any thread.
+   */
+  public void setGated(boolean closed) {
+    gated = closed;
+    lease.setDrainReason("replay check", closed);
+  }
+
+  /** Lets a leader that is no longer gated execute workflows. Returns whether that changed its ownership. */
+  public boolean releaseHoldIfUngated() {
+    if (heldTerm == PASSIVE || gated) {
+      return false;
+    }
+    leaderTerm = heldTerm;
+    heldTerm = PASSIVE;
+    return true;
   }
 
   /** Handles a change of the owner table. */

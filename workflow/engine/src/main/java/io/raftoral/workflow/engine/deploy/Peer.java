@@ -1,0 +1,107 @@
+package io.raftoral.workflow.engine.deploy;
+
+import io.raftoral.workflow.engine.owners.PeerChannel;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** What the replay check knows about another member, while that member has one build. Not thread-safe. */
+final class Peer {
+  private static final int RUNS_PER_REQUEST = 128;
+
+  final long node;
+  final String build;
+  private final Holder self;
+  private final long timeoutMs;
+
+  /** For each run that the peer has reported on, whether it replayed the run. */
+  private final Map<Long, Boolean> results = new HashMap<>();
+
+  private @Nullable CompletableFuture<Answer> request;
+  private State state = State.UNKNOWN;
+  private boolean accepted;
+
+  /** For how long the peer has been asked without confirming that it is ungated. */
+  private long unconfirmedMs;
+
+  private enum State {
+    UNKNOWN,
+    UNGATED,
+    /** It has just become gated, but its results count until they time out. */
+    LAPSING,
+    /** It is gated, or runs a release without the replay check. */
+    DECLINED
+  }
+
+  /** Creates the record of a member that stops counting when it has been unresponsive for {@code timeoutMs}. */
+  Peer(Holder self, long node, String build, long timeoutMs) {
+    this.self = self;
+    this.node = node;
+    this.build = build;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /** Processes the last response, if it has arrived, and sends the next request. */
+  void poll(PeerChannel channel, BlockedRuns blocked, boolean wantsResults, long elapsedMs) {
+    unconfirmedMs += elapsedMs;
+    if (request != null && !request.isDone()) {
+      return;
+    }
+    if (request != null && !request.isCompletedExceptionally()) {
+      onResponse(request.join());
+    }
+    results.keySet().removeIf(run -> !blocked.contains(run));
+    List<Request.ReplayRuns.Run> runs =
+        blocked.entries().stream()
+            .filter(entry -> wantsResults && !results.containsKey(entry.run))
+            .limit(RUNS_PER_REQUEST)
+            .map(entry -> new Request.ReplayRuns.Run(entry.slot, entry.run))
+            .toList();
+    request = channel.send(node, new Request.ReplayRuns(self, runs));
+  }
+
+  private void onResponse(Answer response) {
+    if (response instanceof Answer.Replayed replayed && !replayed.gated()) {
+      state = State.UNGATED;
+      accepted = replayed.accepted();
+      unconfirmedMs = 0;
+      replayed.replayed().forEach(run -> results.put(run, true));
+      replayed.failed().forEach(run -> results.put(run, false));
+    } else if (response instanceof Answer.Replayed) {
+      // Two builds can gate each other at the same moment. If both then opened at once, they would gate each other
+      // again, so the node with the lower ID opens first.
+      state = node < self.node() && isWitness() ? State.LAPSING : State.DECLINED;
+    } else if (response instanceof Answer.Refused refused && refused.refusal() == Answer.Refusal.BAD_REQUEST) {
+      state = State.DECLINED;
+    }
+  }
+
+  private boolean isWitness() {
+    return (state == State.UNGATED || state == State.LAPSING) && unconfirmedMs < timeoutMs;
+  }
+
+  /** Whether the peer can replay the run, and is reachable and ungated, so that it could execute it. */
+  boolean vouchesFor(long run) {
+    return isWitness() && results.getOrDefault(run, false);
+  }
+
+  /** Whether the peer may still report that it can replay the run. */
+  boolean isUndecided(long run) {
+    return (state == State.UNKNOWN || state == State.UNGATED) && unconfirmedMs < timeoutMs && !results.containsKey(run);
+  }
+
+  /** Whether the peer has confirmed within {@code maxAgeMs} that it is ungated. */
+  boolean isUngated(long maxAgeMs) {
+    return state == State.UNGATED && unconfirmedMs <= maxAgeMs;
+  }
+
+  /** Whether an operator has accepted the peer's build. */
+  boolean isAccepted() {
+    return accepted;
+  }
+}

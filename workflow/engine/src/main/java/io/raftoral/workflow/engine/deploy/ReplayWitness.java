@@ -1,0 +1,57 @@
+package io.raftoral.workflow.engine.deploy;
+
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.lifecycle.JournalReplays;
+import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Replays runs for a peer that cannot replay them. Responds at once with the results that are ready, and the peer asks
+ * again for the rest, so a long replay never looks like an unresponsive node. Thread-safe.
+ */
+final class ReplayWitness {
+  /** The limit on replays that are queued, running or waiting to be collected, for all peers together. */
+  private static final int MAX_REPLAYS = 512;
+
+  private static final long RESULT_RETENTION_MS = 10_000;
+
+  private record Key(long peer, long run) {}
+
+  private final EngineRuntime runtime;
+  private final JournalReplays replays;
+  private final Map<Key, CompletableFuture<ReplayResult>> results = new ConcurrentHashMap<>();
+
+  ReplayWitness(EngineRuntime runtime, JournalReplays replays) {
+    this.runtime = runtime;
+    this.replays = replays;
+  }
+
+  Answer.Replayed serve(Request.ReplayRuns request, boolean accepted) {
+    List<Long> replayed = new ArrayList<>();
+    List<Long> failed = new ArrayList<>();
+    for (Request.ReplayRuns.Run run : request.runs()) {
+      Key key = new Key(request.holder().node(), run.number());
+      CompletableFuture<ReplayResult> result = results.get(key);
+      if (result == null && results.size() < MAX_REPLAYS) {
+        start(key, run.slot());
+      } else if (result != null && result.isDone()) {
+        results.remove(key);
+        (result.join() instanceof ReplayResult.Replayed ? replayed : failed).add(run.number());
+      }
+    }
+    return new Answer.Replayed(false, accepted, replayed, failed);
+  }
+
+  private void start(Key key, int slot) {
+    CompletableFuture<ReplayResult> result = replays.replay(slot, key.run(), ReplayGate.REPLAY_TIMEOUT_MS);
+    results.put(key, result);
+    Futures.whenEnded(result, () -> runtime.schedulePoll(RESULT_RETENTION_MS, () -> results.remove(key, result)));
+  }
+}

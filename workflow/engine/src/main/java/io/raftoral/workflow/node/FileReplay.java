@@ -1,0 +1,164 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.storage.StateStore;
+import io.raftoral.storage.StorageException;
+import io.raftoral.storage.rocksdb.RocksStateStore;
+import io.raftoral.workflow.Backup;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeProvider;
+import io.raftoral.workflow.ReplayReport;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.client.BackupFile;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.lifecycle.JournalReplays;
+import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Implements {@link io.raftoral.workflow.Replayer}: replays the runs in a file on an engine without a Raft group. */
+final class FileReplay {
+  private static final String NODE_NAME = "replayer";
+  private static final long DEFAULT_TIMEOUT_MS = 30_000;
+  private static final int MAX_OUTSTANDING = 64;
+
+  private record Outstanding(RunInfo run, CompletableFuture<ReplayResult> result) {}
+
+  private final NodeProvider.Replay request;
+  private final KeyLayout keys = new KeyLayout(NodeComponents.GROUP);
+  private final long timeoutMs;
+  private final Queue<Outstanding> outstanding = new ArrayDeque<>();
+  private final List<ReplayReport.Failure> failures = new ArrayList<>();
+  private long replayedRuns;
+  private long failedRuns;
+
+  FileReplay(NodeProvider.Replay request) {
+    this.request = request;
+    Duration timeout = request.timeout();
+    long defaultMs = hasDebugger() ? Long.MAX_VALUE : DEFAULT_TIMEOUT_MS;
+    timeoutMs = timeout == null ? defaultMs : TimeUnit.MILLISECONDS.convert(timeout);
+  }
+
+  private static boolean hasDebugger() {
+    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream().anyMatch(flag -> flag.contains("jdwp"));
+  }
+
+  ReplayReport run() {
+    try {
+      Path directory = Files.createTempDirectory("raftoral-replay");
+      try {
+        replayIn(directory);
+      } finally {
+        delete(directory);
+      }
+    } catch (IOException | StorageException e) {
+      throw new ConfigurationException(request.file() + " cannot be unpacked into a temporary directory: " + e, e);
+    }
+    return new ReplayReport(replayedRuns, failedRuns, failures);
+  }
+
+  private void replayIn(Path directory) {
+    RocksStateStore store = RocksStateStore.open(directory);
+    try (VirtualThreadRuntime runtime = new VirtualThreadRuntime(NODE_NAME)) {
+      EngineConfig config =
+          EngineConfig.of(unpack(store).cluster(), NODE_NAME, NodeComponents.GROUP)
+              .withLimits(request.limits())
+              .withInterceptors(request.interceptors())
+              .withEnvelopes(Envelopes.of(request.valueCodec()));
+      WorkflowEngine engine = new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
+      try {
+        replayRuns(new StateReader(keys, store), engine.bindForReplay());
+      } finally {
+        engine.close();
+      }
+    } finally {
+      store.close();
+    }
+  }
+
+  private Backup unpack(StateStore store) {
+    try (StateImage.Staging staging = new StateImage.Staging(keys, store, (StateImage.NewCluster) null)) {
+      Backup header =
+          request.export()
+              ? BackupFile.readExport(request.file(), staging::add)
+              : BackupFile.read(request.file(), staging::add);
+      staging.install();
+      return header;
+    } catch (IllegalArgumentException e) {
+      throw new ConfigurationException(request.file() + " cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  private void replayRuns(StateReader reader, JournalReplays replays) {
+    String only = request.workflowId();
+    if (request.export()) {
+      reader.scanRuns(0, 0, (run, _) -> (only == null || only.equals(run.workflowId())) && submit(replays, run));
+    } else if (only == null) {
+      reader.scanOpenRuns(0, 0, (run, _) -> submit(replays, run));
+    } else {
+      Optional.ofNullable(reader.info(only)).ifPresent(run -> submit(replays, run));
+    }
+    boolean expectsOneRun = request.export() || only != null;
+    if (expectsOneRun && outstanding.isEmpty()) {
+      throw new ConfigurationException(
+          request.file() + " contains no run" + (only == null ? "" : " of workflow \"" + only + "\""));
+    }
+    while (!outstanding.isEmpty()) {
+      record(outstanding.remove(), expectsOneRun);
+    }
+  }
+
+  private boolean submit(JournalReplays replays, RunInfo run) {
+    if (outstanding.size() == MAX_OUTSTANDING) {
+      record(outstanding.remove(), false);
+    }
+    return outstanding.add(new Outstanding(run.withoutLargeInput(), replays.replay(run.slot(), run.run(), timeoutMs)));
+  }
+
+  /** Waits for a replay. A type that runs only on some nodes may be missing, unless its run was asked for. */
+  private void record(Outstanding replay, boolean required) {
+    switch (replay.result().join()) {
+      case ReplayResult.Replayed _ -> replayedRuns++;
+      case ReplayResult.Blocked(RunProblem problem) -> fail(replay.run(), problem);
+      case ReplayResult.Inconclusive(String reason) -> fail(replay.run(), RunProblem.of(RunProblem.Kind.STUCK, reason));
+      case ReplayResult.Skipped _ -> {
+        if (required) {
+          fail(replay.run(), RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "its type is not registered"));
+        }
+      }
+    }
+  }
+
+  private void fail(RunInfo run, RunProblem problem) {
+    if (failedRuns++ < ReplayReport.MAX_FAILURES) {
+      failures.add(new ReplayReport.Failure(run.workflowId(), run.type(), run.version(), problem));
+    }
+  }
+
+  private static void delete(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+}

@@ -1,0 +1,354 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.membership.ConfState;
+import io.raftoral.workflow.BuildStatus;
+import io.raftoral.workflow.ReplayCheck;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.wire.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The replay check in virtual time. Tests with a parameter run without and with {@code Owners.EVERY_NODE}. */
+class ReplayGateTest {
+  private static final int RUNS = 18;
+
+  /** Enough for a check, and less than the time after which an unresponsive witness is given up. */
+  private static final long CHECK_MS = 3_000;
+
+  private static final long WITNESS_LOST_MS = 12_000;
+
+  /** The names of the builds that executed side effects, in order. */
+  private final List<String> executed = new ArrayList<>();
+
+  private final WorkflowType<String, String> old = order("old", () -> "charge");
+  private final WorkflowType<String, String> compatible = order("compatible", () -> "charge");
+  private final WorkflowType<String, String> incompatible = order("incompatible", () -> "debit");
+  private final TestCluster cluster = TestCluster.unopened(3, config -> config, old);
+
+  /** Every type that this returns is a build of its own. */
+  private WorkflowType<String, String> order(String build, Supplier<String> firstStep) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, _) -> {
+          context.sideEffect(firstStep.get(), Boolean.class, _ -> executed.add(build)).call();
+          return context.receive("paid", String.class);
+        });
+  }
+
+  /** Starts the old build on all nodes, and leaves orders sleeping. */
+  private void startWithSleepingOrders(boolean everyNode) {
+    if (everyNode) {
+      cluster.share();
+    }
+    cluster.fingerprints = System::identityHashCode;
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(CHECK_MS);
+    IntStream.range(0, RUNS).forEach(i -> start("order-" + i));
+    cluster.advance(30_000);
+    assertThat(cluster.engine(3).status().asleepRuns()).isEqualTo(RUNS);
+    executed.clear();
+  }
+
+  private void start(String id) {
+    execute(new Request.Start("order", 0, id, "\"\"".getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private void pay(String id) {
+    execute(new Request.Signal(id, "pay", "paid", "\"yes\"".getBytes(StandardCharsets.UTF_8), false));
+  }
+
+  private void execute(Request.Command command) {
+    WorkflowEngine leader = cluster.engine(cluster.leader());
+    var owner = leader.ownership().owners().owner(leader.requests().ownerSlot(command));
+    var response = cluster.engine(owner == null ? cluster.leader() : (int) owner.node()).requests().execute(command);
+    cluster.advance(10);
+    assertThat(response).isCompleted();
+  }
+
+  private void restartWith(int node, ReplayCheck mode, WorkflowType<?, ?>... types) {
+    cluster.crash(node);
+    cluster.node(node).registered = List.of(types);
+    cluster.node(node).replayCheck = mode;
+    cluster.restart(node);
+  }
+
+  private void deploy(int node, WorkflowType<?, ?> type) {
+    deploy(node, ReplayCheck.ENFORCE, type);
+  }
+
+  private void deploy(int node, ReplayCheck mode, WorkflowType<?, ?>... types) {
+    restartWith(node, mode, types);
+    if (cluster.leader() == 0) {
+      cluster.elect(node % 3 + 1);
+    }
+    cluster.settle();
+    cluster.announce(node);
+    cluster.advance(CHECK_MS);
+  }
+
+  private BuildStatus build(int node) {
+    return cluster.engine(node).replayGate().status();
+  }
+
+  private boolean isReady(int node) {
+    return !cluster.engine(node).replayGate().withholdsReadiness();
+  }
+
+  private void assertOpen(int node) {
+    assertThat(build(node).gated()).as("n%s is gated", node).isFalse();
+    assertThat(isReady(node)).isTrue();
+  }
+
+  private void assertNewOrdersComplete() {
+    for (int i = 0; i < 6; i++) {
+      start("new-" + i);
+      pay("new-" + i);
+      cluster.advance(100);
+      assertThat(cluster.describe(cluster.leader(), "new-" + i).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anIncompatibleCanaryFindsSleepingRunsAndGetsNoWork(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    deploy(3, incompatible);
+
+    assertThat(build(3)).isEqualTo(new BuildStatus(build(3).id(), BuildStatus.FAILED, true, RUNS, RUNS, 0, RUNS, RUNS, List.of()));
+    assertThat(isReady(3)).isFalse();
+    assertThat(cluster.engine(3).healthChecks().problems())
+        .singleElement()
+        .satisfies(problem -> assertThat(problem.message()).contains("18 runs", "order-0", "debit", "accept-build n3"));
+    assertNewOrdersComplete();
+    assertThat(executed).containsOnly("old");
+    assertThat(cluster.engine(3).status().share()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCheckExecutesNothingAndChangesNoRun(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    var before = cluster.describe(1, "order-0");
+    deploy(3, incompatible);
+
+    assertThat(executed).isEmpty();
+    assertThat(cluster.describe(1, "order-0")).isEqualTo(before);
+    assertThat(cluster.engine(3).status().asleepRuns()).isEqualTo(RUNS);
+    assertThat(cluster.engine(3).status().divergences()).isZero();
+    assertThat(cluster.node(3).blocked).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCompatibleBuildRollsThrough(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    for (int node = 3; node >= 1; node--) {
+      deploy(node, compatible);
+      assertOpen(node);
+      assertThat(build(node).replayCheck()).isEqualTo(BuildStatus.PASSED);
+      assertThat(build(node).checkedRuns()).isEqualTo(RUNS);
+      assertThat(cluster.engine(node).healthChecks().problems()).isEmpty();
+    }
+    assertNewOrdersComplete();
+  }
+
+  @Test
+  void reportFindsTheSameRegressionsButDoesNotGate() {
+    startWithSleepingOrders(true);
+    deploy(3, ReplayCheck.REPORT, incompatible);
+    assertOpen(3);
+    assertThat(build(3).regressions()).isEqualTo(RUNS);
+    assertThat(cluster.engine(3).status().share()).isPositive();
+  }
+
+  @Test
+  void aRemovedTypeIsARegression() {
+    startWithSleepingOrders(false);
+    deploy(3, ReplayCheck.ENFORCE);
+    assertThat(build(3).regressions()).isEqualTo(RUNS);
+  }
+
+  @Test
+  void aRestartWithTheSameBuildChecksNothing() {
+    startWithSleepingOrders(false);
+    deploy(3, old);
+    assertOpen(3);
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.SKIPPED);
+  }
+
+  @Test
+  void aGatedLeaderExecutesNothingAndTransfersLeadership() {
+    startWithSleepingOrders(false);
+    deploy(3, incompatible);
+    cluster.elect(3);
+    cluster.advance(500);
+
+    assertThat(cluster.start("order", "during", "\"\"")).isCompletedExceptionally();
+    assertThat(cluster.engine(3).status().share()).isZero();
+    assertThat(cluster.node(3).group.transferredTo()).isEqualTo(1);
+    cluster.elect(1);
+    cluster.advance(100);
+    start("during");
+    assertThat(executed).containsExactly("old");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aColdStartWithAnIncompatibleBuildReportsAndWorks(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    IntStream.rangeClosed(1, 3).forEach(node -> restartWith(node, ReplayCheck.ENFORCE, incompatible));
+    cluster.elect(2);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(CHECK_MS);
+
+    IntStream.rangeClosed(1, 3).forEach(this::assertOpen);
+    assertThat(build(2).blockedRuns()).isEqualTo(RUNS);
+    assertNewOrdersComplete();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theGateOpensWhenTheLastOldNodeIsLost(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    deploy(3, incompatible);
+    deploy(2, incompatible);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.advance(CHECK_MS);
+    assertThat(build(2).gated()).as("gated during a short outage").isTrue();
+    if (cluster.node(2).group.transferredTo() != 0) {
+      // The transfer that began for the lost node has moved on to the next voter.
+      cluster.elect(3);
+    }
+
+    cluster.advance(WITNESS_LOST_MS);
+    assertOpen(2);
+    assertOpen(3);
+    assertNewOrdersComplete();
+  }
+
+  @Test
+  void aColdStartWithoutTheOldNodeOpensTheGate() {
+    startWithSleepingOrders(false);
+    cluster.crash(1);
+    restartWith(2, ReplayCheck.ENFORCE, incompatible);
+    restartWith(3, ReplayCheck.ENFORCE, incompatible);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(WITNESS_LOST_MS);
+    assertOpen(2);
+    assertNewOrdersComplete();
+  }
+
+  @Test
+  void aCanaryWithoutALeaderDoesNotConcludeThatItHasPassed() {
+    startWithSleepingOrders(false);
+    deploy(3, incompatible);
+    cluster.crash(1);
+    cluster.crash(2);
+    cluster.tellNoLeader(3);
+    cluster.advance(10 * WITNESS_LOST_MS);
+    assertThat(isReady(3)).isFalse();
+  }
+
+  @Test
+  void aLearnerCannotGateTheVoters() {
+    startWithSleepingOrders(false);
+    cluster.configure(new ConfState(List.of(2L, 3L), List.of(1L), List.of(), List.of(), false));
+    cluster.elect(2);
+    deploy(3, incompatible);
+    deploy(2, incompatible);
+    cluster.advance(WITNESS_LOST_MS);
+    assertOpen(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRollbackPassesAlthoughItCannotReplayNewerRuns(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    IntStream.rangeClosed(1, 3).forEach(node -> deploy(node, ReplayCheck.OFF, incompatible));
+    start("newer");
+    deploy(3, old);
+    assertThat(build(3).regressions()).isEqualTo(1);
+    assertOpen(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFixPassesAlthoughSomeRunsAreBrokenEverywhere(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+    IntStream.rangeClosed(1, 3).forEach(node -> deploy(node, ReplayCheck.OFF, incompatible));
+    start("newer");
+    deploy(3, order("fix", () -> "debit"));
+    assertThat(build(3).blockedRuns()).isEqualTo(RUNS);
+    assertThat(build(3).regressions()).isZero();
+    assertOpen(3);
+  }
+
+  @Test
+  void anAcceptedBuildPassesOnTheNextNodeToo() {
+    startWithSleepingOrders(true);
+    deploy(3, incompatible);
+    cluster.engine(3).replayGate().accept();
+    deploy(2, incompatible);
+    for (int node : List.of(2, 3)) {
+      assertOpen(node);
+      assertThat(build(node).replayCheck()).isEqualTo(BuildStatus.ACCEPTED);
+    }
+  }
+
+  @Test
+  void theGateOpensSomeTimeAfterTheRegressionsHaveFinished() {
+    startWithSleepingOrders(false);
+    deploy(3, incompatible);
+    IntStream.range(0, RUNS).forEach(i -> pay("order-" + i));
+    cluster.advance(WITNESS_LOST_MS);
+    assertThat(build(3).gated()).isTrue();
+    cluster.advance(30_000);
+    assertOpen(3);
+    assertThat(cluster.engine(3).healthChecks().problems()).isEmpty();
+  }
+
+  @Test
+  void aReplayThatFailedOnlyBrieflyIsRepeated() {
+    startWithSleepingOrders(false);
+    AtomicBoolean down = new AtomicBoolean(true);
+    deploy(3, order("flaky", () -> down.get() ? "unknown" : "charge"));
+    assertThat(build(3).gated()).isTrue();
+    down.set(false);
+    cluster.advance(WITNESS_LOST_MS);
+    assertOpen(3);
+  }
+
+  @Test
+  void aLaterRegressionMovesWorkAwayWithoutRevokingReadiness() {
+    startWithSleepingOrders(true);
+    IntStream.range(0, RUNS).forEach(i -> pay("order-" + i));
+    deploy(3, incompatible);
+    assertOpen(3);
+    assertThat(cluster.engine(3).status().share()).isPositive();
+
+    IntStream.range(0, 6).forEach(i -> start("later-" + i));
+    cluster.advance(2 * CHECK_MS);
+    assertThat(build(3).gated()).isTrue();
+    assertThat(isReady(3)).isTrue();
+    assertThat(cluster.engine(3).status().share()).isZero();
+  }
+}
