@@ -15,6 +15,7 @@ public enum Invariant {
   I11_NO_LOST_WORKFLOW(Kind.LIVENESS, "every accepted workflow ends once the cluster is healed"),
   QUEUES(Kind.SAFETY, "a queue lets each run begin once, when it is its turn and the limits in force allow it"),
   TASKS(Kind.SAFETY, "tasks run on committed state, under a lease and as often as allowed, and have their own outcomes"),
+  DEPLOYMENTS(Kind.SAFETY, "a rollout or rollback fails no run, and changes no path that a run has taken"),
   I12_BOUNDS(Kind.SAFETY, "queues and buffers stay within their bounds"),
   LEASE(Kind.SAFETY, "while a leader holds a lease nobody else becomes leader"),
   PROPOSALS(Kind.SAFETY, "what was refused is never applied, what was appended is applied there or nowhere, and once"),

@@ -97,11 +97,12 @@ public final class PlanGenerator {
         switch (profile) {
           case WORKFLOW -> (int) random.between(2, 8);
           case UPGRADE -> (int) random.between(6, 12);
+          case DEPLOY -> 1;
           case SWARM -> random.chance(0.4) ? (int) random.between(1, 6) : 0;
           case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
-    long retentionMs = workflows > 0 && random.chance(0.3) ? random.pick(500L, 1_000L, 3_000L) : 0;
+    long retentionMs = workflows > 0 && profile != Profile.DEPLOY && random.chance(0.3) ? random.pick(500L, 1_000L, 3_000L) : 0;
     Knobs knobs = quick(knobs(random, kinds, workflows > 0));
     Workload workload =
         workload(random)
@@ -123,7 +124,7 @@ public final class PlanGenerator {
     }
     long endMs = faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(atMs);
     long faultMs = endMs + random.between(0, SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs());
-    if (profile == Profile.UPGRADE) {
+    if (profile == Profile.UPGRADE || profile == Profile.DEPLOY) {
       faultMs = Math.max(faultMs, UPGRADE_MS);
     }
     return new SimPlan(SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, faultMs, HEAL_MS);
@@ -195,7 +196,7 @@ public final class PlanGenerator {
     int schedules = workflows > 0 && timetable.chance(0.4) ? (int) timetable.between(1, 2) : 0;
     Knobs knobs = knobs(random, kinds, workflows > 0);
     SimRandom tidiness = SimRandom.named(seed, "plan.retention");
-    long retentionMs = workflows > 0 && tidiness.chance(0.4) ? tidiness.pick(1_000L, 3_000L, 8_000L) : 0;
+    long retentionMs = workflows > 0 && profile != Profile.DEPLOY && tidiness.chance(0.4) ? tidiness.pick(1_000L, 3_000L, 8_000L) : 0;
     Workload workload =
         workload(random)
             .withWorkflows(workflows)
@@ -237,6 +238,7 @@ public final class PlanGenerator {
       case WORKFLOW ->
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SUSPEND, Kind.CRASH_AT_DISK, Kind.SLOW_APPLY));
+      case DEPLOY -> kinds.addAll(List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
       case OWNERS, QUEUES -> throw new IllegalArgumentException("these plans have scenarios alone");
     }
@@ -247,6 +249,7 @@ public final class PlanGenerator {
   private static int workflows(SimRandom random, Profile profile) {
     return switch (profile) {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
+      case DEPLOY -> (int) random.between(1, 4);
       case SWARM -> random.chance(0.4) ? (int) random.between(2, 20) : 0;
       case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
     };

@@ -280,6 +280,8 @@ public record SimPlan(
     WORKFLOW,
     /** Rolling restarts with other configuration. */
     UPGRADE,
+    /** Partial rollouts and rollbacks of workflow code, with crashes and partitions. */
+    DEPLOY,
     /** Workflows that all have owners and are busy with side effects, and one thing that their rules are there for. */
     OWNERS,
     /** Queues that are always busy, and a node that dies or is cut off while its side effects stand in line. */

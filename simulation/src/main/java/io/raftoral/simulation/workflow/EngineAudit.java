@@ -60,7 +60,7 @@ final class EngineAudit {
     List<RunSummary> runs = new ArrayList<>();
     String token = "";
     do {
-      RunPage page = engine.views().list(new RunFilter(Program.TYPE, status, PAGE_SIZE, token));
+      RunPage page = engine.views().list(new RunFilter(null, status, PAGE_SIZE, token));
       runs.addAll(page.runs());
       token = page.nextPageToken();
     } while (!token.isEmpty());

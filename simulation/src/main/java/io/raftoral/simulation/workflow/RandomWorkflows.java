@@ -94,6 +94,7 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable TaskWorkload tasks;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
+  private final @Nullable DeploymentWorkload deployments;
   private final OwnerHistory owners = new OwnerHistory();
 
   /** Whether most effects outlast elections, until the cluster is healed. */
@@ -145,7 +146,8 @@ public final class RandomWorkflows implements EngineSetup {
       @Nullable OwnerPolicy fixed) {
     this.owned = profile == Profile.OWNERS;
     this.ofQueues = profile == Profile.QUEUES;
-    this.needsNewestFormat = owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
+    this.deployments = profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster) : null;
+    this.needsNewestFormat = deployments != null || owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
@@ -159,7 +161,7 @@ public final class RandomWorkflows implements EngineSetup {
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
     this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
-    this.poison = new PoisonEffects(world, cluster, marks, !owned && !ofQueues);
+    this.poison = new PoisonEffects(world, cluster, marks, !owned && !ofQueues && deployments == null);
     this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.chronicle = new Chronicle(cluster::violated, retentionMs);
@@ -191,6 +193,9 @@ public final class RandomWorkflows implements EngineSetup {
     }
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
       tasks = new TaskWorkload(scene, threads, () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1, withinMs);
+    }
+    if (deployments != null) {
+      deployments.start(withinMs, upgrade::isKnown);
     }
     for (int number = 1; number <= scheduleCount; number++) {
       ScheduleClient schedule = new ScheduleClient(scene, number, this::scheduled);
@@ -252,6 +257,9 @@ public final class RandomWorkflows implements EngineSetup {
   public void heal() {
     slow = false;
     poison.fix();
+    if (deployments != null) {
+      deployments.heal();
+    }
     for (int node : skills.heal()) {
       world.after(
           random.between(0, 3 * cluster.electionTimeoutMs()) * 1_000_000, World.NOBODY, EventKind.FAULT, () -> cluster.restartNode(node, 1));
@@ -281,6 +289,9 @@ public final class RandomWorkflows implements EngineSetup {
       }
     }
     String waiting = queue == null ? null : queue.waitsFor();
+    if (waiting == null && deployments != null) {
+      waiting = deployments.waitsFor();
+    }
     if (waiting == null && tasks != null) {
       waiting = tasks.waitsFor();
     }
@@ -421,7 +432,17 @@ public final class RandomWorkflows implements EngineSetup {
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     Outside outside = new Outside(node, runtime);
     WorkflowType<?, ?> old = Program.type(1, outside);
+    if (deployments != null) {
+      List<WorkflowType<?, ?>> types = new ArrayList<>(deployments.types(node, runtime));
+      types.add(old);
+      return types;
+    }
     return upgrade.hasNext(node) ? List.of(old, Program.type(2, outside)) : skills.types(node, old, Program.type(2, outside));
+  }
+
+  @Override
+  public int fingerprint(int node, WorkflowType<?, ?> type) {
+    return deployments == null || type.name().equals(Program.TYPE) ? 1 : deployments.fingerprint(node);
   }
 
   @Override
@@ -481,6 +502,9 @@ public final class RandomWorkflows implements EngineSetup {
         if (skills.isScarce() && problem.startsWith("no node is up that can run")) {
           return; // It has to go on when one is.
         }
+        if (deployments != null && deployments.mayBlock(workflowId, problem)) {
+          return;
+        }
         if (PoisonEffects.isQuarantine(problem)) {
           poison.quarantined(node, workflowId);
           return;
@@ -525,6 +549,8 @@ public final class RandomWorkflows implements EngineSetup {
         lastRead = entry.index();
         if (entry instanceof Committed.Commands commands) {
           commands.commands().forEach(command -> read(node, entry, command(command)));
+        } else if (deployments != null && entry instanceof Committed.Configuration configuration) {
+          deployments.read(configuration);
         }
       }
     }
@@ -542,6 +568,9 @@ public final class RandomWorkflows implements EngineSetup {
     journals.read(node, entry, command);
     timetable.read(node, entry, command);
     upgrade.read(node, entry, command);
+    if (deployments != null) {
+      deployments.read(command);
+    }
   }
 
   static WorkflowProto.Command command(byte[] bytes) {

@@ -61,7 +61,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--profile",
       defaultValue = "swarm",
-      description = "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, owners, queues (default: swarm).")
+      description = "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy, owners, queues (default: swarm).")
   private String profile = "swarm";
 
   @Option(

@@ -302,6 +302,21 @@ public enum PlantedBug {
       "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.CLUSTER + "ClusterCapabilities", "requireFormat")),
   RELEASE_NAMED_TOO_EARLY(
       "runs end with a field that older nodes leave out", Profile.UPGRADE, new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
+
+  // Rollouts and rollbacks of workflow code.
+  MARKER_TAKEN_BY_OLDER_RUNS(
+      "an active marker is taken by runs that had passed it before",
+      Profile.DEPLOY,
+      new Returns(Names.ENGINE + "state.model.Rollouts$Since", "precedes", 1)),
+  MARKER_SURVIVES_A_ROLLBACK(
+      "a marker stays active when a member is rolled back",
+      Profile.DEPLOY,
+      new CallAnswers(Names.ENGINE + "state.model.Rollouts$TypeRollout", "update", "remove", 0)),
+  CHILD_REFUSED_DURING_A_ROLLOUT(
+      "a parent records the refusal of a child whose type is being rolled out",
+      Profile.DEPLOY,
+      new Returns(Names.CLUSTER + "Deployments", "isRollingOut", 0)),
+
   VOTE_WITHOUT_UP_TO_DATE_CHECK(
       "votes go to candidates whose log is behind", new Returns(Names.LOG, "isUpToDate", 1)),
   PROMISE_BEFORE_DURABLE(
