@@ -352,6 +352,9 @@ public interface WorkflowContext {
    * 0 if the run passed this point before the change was introduced. Every call with the same change ID returns the
    * same value.
    *
+   * <p>During a rollout, the result is the newest version that all members have, or 0. This needs constant arguments:
+   * a computed change ID takes effect at once on each node that has it.
+   *
    * @param newest the newest version of this change, starting at 1
    */
   int version(String changeId, int newest);

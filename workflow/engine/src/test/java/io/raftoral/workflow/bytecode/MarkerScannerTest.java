@@ -1,0 +1,96 @@
+package io.raftoral.workflow.bytecode;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.engine.state.model.Build;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+
+class MarkerScannerTest {
+  private static Map<String, Integer> markers(WorkflowCode<String, Object> code) {
+    return MarkerScanner.markers(WorkflowType.of("w", 1, String.class, Object.class, code).code());
+  }
+
+  private static boolean helper(WorkflowContext context) {
+    return context.changed("in-helper");
+  }
+
+  private record Step(WorkflowContext context) implements Callable<Integer> {
+    @Override
+    public Integer call() {
+      return context.version("in-object", 20_260_101);
+    }
+  }
+
+  @Test
+  void findsMarkersInHelpersBranchesAndInstantiatedClasses() {
+    assertThat(
+            markers(
+                (context, input) -> {
+                  Callable<Integer> branch = () -> Workflow.version("in-branch", 3);
+                  return helper(context) ? context.all(List.of(branch, new Step(context))) : "";
+                }))
+        .isEqualTo(Map.of("in-helper", 1, "in-branch", 3, "in-object", 20_260_101));
+  }
+
+  @Test
+  void lambdasInOneClassDoNotShareMarkers() {
+    assertThat(markers((context, input) -> context.changed("first"))).containsOnlyKeys("first");
+    assertThat(markers((context, input) -> context.changed("second"))).containsOnlyKeys("second");
+    assertThat(markers((context, input) -> input)).isEmpty();
+  }
+
+  @Test
+  void ignoresComputedArguments() {
+    assertThat(markers((context, id) -> context.changed(id) || context.changed("a" + id) || context.version("b", id.length()) > 0))
+        .isEmpty();
+  }
+
+  @DistributedWorkflow
+  static class Parent {
+    public String run(String id) {
+      return Workflow.changed("parent") ? Workflow.startChild(Child::run, id, id).result() : "";
+    }
+  }
+
+  @DistributedWorkflow
+  static class Child {
+    public String run(String id) {
+      return Workflow.changed("child") ? id : "";
+    }
+  }
+
+  @Test
+  void aParentDoesNotHaveTheMarkersOfItsChild() {
+    assertThat(MarkerScanner.markers(WorkflowType.of(Parent.class).code())).containsOnlyKeys("parent");
+  }
+
+  @Test
+  void anAnnouncementKeepsAnyChangeIdAndSurvivesDamage() {
+    TreeMap<TypeVersion, Build.Code> types = new TreeMap<>(Build.TYPE_ORDER);
+    types.put(new TypeVersion("w", 2), new Build.Code(-1, 7, true, new TreeMap<>(Map.of(" a b\n#code ", 3, "ü", 1))));
+    Build build = new Build(types);
+    assertThat(Build.fromAnnouncement(build.toAnnouncement())).isEqualTo(build);
+
+    Random random = new Random(1);
+    for (int i = 0; i < 2_000; i++) {
+      List<TypeVersion> damaged = new ArrayList<>(build.toAnnouncement());
+      int at = random.nextInt(damaged.size());
+      StringBuilder name = new StringBuilder(damaged.get(at).type());
+      name.setCharAt(random.nextInt(name.length()), (char) random.nextInt(128));
+      damaged.set(at, new TypeVersion(name.toString(), 2));
+      assertThat(Build.fromAnnouncement(damaged).types()).hasSizeLessThanOrEqualTo(2);
+    }
+  }
+}
