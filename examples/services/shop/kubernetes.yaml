@@ -74,6 +74,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: RAFTORAL_LISTEN, value: "0.0.0.0:7101" }
             - { name: RAFTORAL_DATADIR, value: /data }
+            # A build that cannot replay the open runs stays unready, which stops the rollout.
+            - { name: RAFTORAL_REPLAYCHECK, value: enforce }
             # Or raftoral.ssl.bundle, with a certificate for each pod.
             - { name: RAFTORAL_INSECURE, value: "true" }
             - name: SPRING_APPLICATION_JSON

@@ -273,6 +273,7 @@ function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
             <th scope="col" class="right">
               Open runs
             </th>
+            <th scope="col">Build</th>
             {withLabels && <th scope="col">Labels</th>}
             <th scope="col">Address</th>
           </tr>
@@ -284,6 +285,24 @@ function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
         </tbody>
       </table>
     </div>
+  );
+}
+
+/** A node's build, and the result of its replay check if it ran one. */
+function Build({ build }: { build: NonNullable<Node['build']> }): JSX.Element {
+  const detail =
+    build.regressions > 0
+      ? counted(build.regressions, 'regression', 'regressions')
+      : count(build.checkedRuns) + ' of ' + counted(build.totalRuns, 'run', 'runs');
+  return (
+    <>
+      <Text value={build.id} />
+      {build.replayCheck !== 'skipped' && (
+        <div class={build.regressions > 0 ? 'bad-text' : 'muted'}>
+          <Text value={'Replay check: ' + build.replayCheck + ', ' + detail + (build.gated ? '; takes no work' : '')} />
+        </div>
+      )}
+    </>
   );
 }
 
@@ -319,9 +338,10 @@ function NodeRow({ node, withLabels }: { node: Node; withLabels: boolean }): JSX
             {disk === null || disk === undefined ? '–' : bytes(disk)}
           </td>
           <td class="right">{count(node.openRuns)}</td>
+          <td>{node.build ? <Build build={node.build} /> : '–'}</td>
         </>
       ) : (
-        <td colSpan={5} />
+        <td colSpan={6} />
       )}
       {withLabels && (
         <td>

@@ -8,6 +8,7 @@ import io.raftoral.console.web.Caller.Role;
 import io.raftoral.console.web.Json;
 import io.raftoral.console.web.Route;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.NodeStatus;
@@ -172,6 +173,7 @@ final class ClusterRoutes {
         @Nullable String console,
         @Nullable Integer format,
         List<String> labels,
+        @Nullable BuildStatus build,
         List<String> warnings) {}
 
     /** A cluster as the client says it. */
@@ -221,6 +223,7 @@ final class ClusterRoutes {
           reachable(node),
           node.format() == 0 ? null : node.format(),
           node.labels(),
+          node.build(),
           node.warnings());
     }
   }

@@ -1363,6 +1363,30 @@ components:
         console: {type: [string, "null"], description: "Where its console is, if more than its own machine can reach that"}
         format: {type: [integer, "null"], description: "What log and state may hold: from 3 on, actions can name the `run` that they are meant for"}
         labels: {type: array, items: {type: string}, description: "What it was started with as `--label`, sorted. Types that need a label run only on nodes that have it"}
+        build:
+          type: [object, "null"]
+          description: "The node's build and the result of its replay check. Null for unreachable nodes and releases before 0.4.0"
+          required: [id, replayCheck, gated, checkedRuns, totalRuns, inconclusiveRuns, blockedRuns, regressions, pendingMarkers]
+          properties:
+            id: {type: string, description: "A hash of the registered workflow code"}
+            replayCheck: {type: string, description: "`skipped`, `checking`, `passed`, `failed` or `accepted`"}
+            gated: {type: boolean, description: "Whether the check keeps work away from the node"}
+            checkedRuns: {type: integer, format: int64}
+            totalRuns: {type: integer, format: int64}
+            inconclusiveRuns: {type: integer, format: int64}
+            blockedRuns: {type: integer, format: int64, description: "Runs that the build cannot replay"}
+            regressions: {type: integer, format: int64, description: "Blocked runs that a node with another build can replay"}
+            pendingMarkers:
+              type: array
+              description: "Version markers that are inactive because some members lack them"
+              items:
+                type: object
+                required: [type, version, changeId, waitingFor]
+                properties:
+                  type: {type: string}
+                  version: {type: integer}
+                  changeId: {type: string}
+                  waitingFor: {type: array, items: {type: string}}
         warnings: {type: array, items: {type: string}, description: "What an operator should solve"}
 
     Statistics:

@@ -25,6 +25,10 @@ class PlantedDeploymentBugsIT {
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
+    "every blocked run counts as a regression, engine.deploy.Peer#vouchesFor, 1, ReplayGateTest#aFixPassesAlthoughSomeRunsAreBrokenEverywhere",
+    "a node is gated without a peer, engine.deploy.ReplayGate#isRegression, 1, ReplayGateTest#aColdStartWithoutTheOldNodeOpensTheGate",
+    "a lost peer counts forever, engine.deploy.Peer#isWitness, 1, ReplayGateTest#theGateOpensWhenTheLastOldNodeIsLost",
+    "a rollback is gated, engine.deploy.ReplayGate#isExempt, 0, ReplayGateTest#aRollbackPassesAlthoughItCannotReplayNewerRuns",
     "an unreadable last entry throws inside a saga, engine.replica.BranchBlocker#checkMayContinue, 0, UnreadableHistoryTest#aRunOfAnEarlierFormatIsNotCompensated",
     "a renamed exception reaches the code, engine.operation.EffectCall#checkRebuildable, 0, UnreadableHistoryTest#aRenamedExceptionBlocks",
     "a missing map key is ignored, payload.TypedValue#isEvolved, 1, ToleratedChangesTest#aMissingMapKeyBlocks",
@@ -43,7 +47,7 @@ class PlantedDeploymentBugsIT {
     Method testMethod = Arrays.stream(testClass.getDeclaredMethods()).filter(each -> each.getName().equals(name[1])).findFirst().orElseThrow();
     constructor.setAccessible(true);
     testMethod.setAccessible(true);
-    Object[] arguments = Arrays.stream(testMethod.getParameterTypes()).map(mode -> mode.getEnumConstants()[0]).toArray();
+    Object[] arguments = Arrays.stream(testMethod.getParameterTypes()).map(mode -> mode.isEnum() ? mode.getEnumConstants()[0] : false).toArray();
     Object instance = constructor.newInstance();
     assertThatThrownBy(() -> testMethod.invoke(instance, arguments), bug).cause().isInstanceOf(AssertionError.class);
   }

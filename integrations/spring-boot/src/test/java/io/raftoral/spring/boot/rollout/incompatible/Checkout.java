@@ -1,0 +1,42 @@
+package io.raftoral.spring.boot.rollout.incompatible;
+
+import io.raftoral.spring.boot.rollout.Ledger;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+
+/** Inserts a step before the charge, without a marker. */
+@DistributedWorkflow
+public class Checkout {
+  private final Ledger ledger;
+
+  Checkout(Ledger ledger) {
+    this.ledger = ledger;
+  }
+
+  /** Charges an order, and waits for its delivery. */
+  public String run(String order) {
+    return Workflow.saga(
+        saga -> {
+          screen(order);
+          charge(order);
+          saga.compensateWith(() -> refund(order));
+          return Workflow.receive("delivered", String.class);
+        });
+  }
+
+  @SideEffect
+  private void screen(String order) {
+    ledger.record("screen", order);
+  }
+
+  @SideEffect
+  private void charge(String order) {
+    ledger.record("charge", order);
+  }
+
+  @SideEffect
+  private void refund(String order) {
+    ledger.record("refund", order);
+  }
+}
