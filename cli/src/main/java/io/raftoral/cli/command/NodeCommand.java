@@ -20,11 +20,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code node}: one node of a cluster, with the sample workflows, until it is told to stop. */
 @Command(
@@ -131,8 +134,9 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Option(
       names = "--replay-check",
+      converter = ReplayCheckArgument.class,
       paramLabel = "MODE",
-      description = "What a new build does about open runs that it cannot replay: OFF, REPORT (default) or ENFORCE.")
+      description = "What a new build does about open runs that it cannot replay: off, report (default) or enforce.")
   private ReplayCheck replayCheck = ReplayCheck.REPORT;
 
   @Option(
@@ -285,6 +289,17 @@ public final class NodeCommand implements Callable<Integer> {
     public void failed(String node, Throwable cause) {
       LOG.error("{} stops", node, cause);
       failed.countDown();
+    }
+  }
+
+  /** Reads a mode in either case, as the Spring property does. */
+  static final class ReplayCheckArgument implements ITypeConverter<ReplayCheck> {
+    @Override
+    public ReplayCheck convert(String text) {
+      return Stream.of(ReplayCheck.values())
+          .filter(mode -> mode.name().equalsIgnoreCase(text))
+          .findFirst()
+          .orElseThrow(() -> new TypeConversionException("'" + text + "' is not off, report or enforce"));
     }
   }
 }
