@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
@@ -108,6 +109,10 @@ class MarkerRolloutTest {
       cluster.restartAll();
       cluster.advance(Duration.ofSeconds(5));
 
+      assertThat(cluster.client().list(RunFilter.ALL.withUnchanged("fee")).runs())
+          .as("the runs that still need the old code")
+          .hasSize(old.size())
+          .allMatch(run -> run.workflowId().startsWith("old"));
       assertThat(finish(old)).containsOnly("fee 0");
       assertThat(finish(young)).containsOnly("fee 1");
       assertThat(effects).noneMatch(effect -> effect.startsWith("fee1 old"));

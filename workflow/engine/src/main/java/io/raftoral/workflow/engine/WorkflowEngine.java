@@ -59,6 +59,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -307,6 +308,11 @@ public final class WorkflowEngine implements StateMachine {
   /** Sets the task that runs on the apply thread whenever the roster has changed. It must be fast. */
   public void onRosterChanged(Runnable task) {
     onRosterChanged = task;
+  }
+
+  /** Sets how this node tells whether a member is up. The predicate must be fast. */
+  public void setReachability(LongPredicate isReachable) {
+    capabilities.setReachability(isReachable);
   }
 
   /** Sets the channel for requests to other nodes. Call this before {@link #bind}. */

@@ -44,6 +44,9 @@ final class CommandRouter {
   /** The number of retries so far, which determines the backoff. */
   private volatile int retries;
 
+  /** Whether this node's workflow types were announced when the last attempt began. */
+  private volatile boolean wasAnnounced;
+
   /** Why the last attempt failed; null if none has failed. */
   private volatile @Nullable String lastFailure;
 
@@ -68,6 +71,7 @@ final class CommandRouter {
     if (answer.isDone()) {
       return;
     }
+    wasAnnounced = replica.isAnnounced();
     if (!replica.needsDiskToRoute(request)) {
       route();
     } else if (!threads.trySubmit(
@@ -214,6 +218,12 @@ final class CommandRouter {
   private void completeOrRetry(Answer reply) {
     if (!(reply instanceof Answer.Refused refused)) {
       answer.complete(reply);
+      return;
+    }
+    if (refused.refusal() == Refusal.UNKNOWN_TYPE && !wasAnnounced && request instanceof Request.CreateSchedule) {
+      // The leader accepts a schedule of a type that it lacks once this node has announced the type.
+      lastFailure = refused.message();
+      scheduleRetry();
       return;
     }
     switch (refused.refusal()) {

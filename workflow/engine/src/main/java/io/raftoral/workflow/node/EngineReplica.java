@@ -62,6 +62,8 @@ final class EngineReplica implements Replica {
   /** Whether workflow starts are no longer delayed. */
   private volatile boolean startsAdmitted;
 
+  private volatile boolean announced;
+
   /** When a start was first delayed by the initial slot assignment. */
   private volatile long slotWaitStartNanos;
   private final Group group;
@@ -109,6 +111,7 @@ final class EngineReplica implements Replica {
     this.console = console;
     this.labels = labels.stream().sorted().toList();
     this.workers = workers;
+    engine.setReachability(this::isUp);
   }
 
   @Override
@@ -126,7 +129,21 @@ final class EngineReplica implements Replica {
       return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
     }
     RefusedException early = canStartRuns(command) ? checkBootstrapComplete() : null;
+    if (early == null && canStartRuns(command) && !isAnnounced()) {
+      // The run would miss the versions and markers that this process brings.
+      early =
+          new RefusedException(
+              RefusedException.Code.UNAVAILABLE, "node " + members.self().name() + " has not announced its workflow types yet; try again");
+    }
     return early == null ? engine.requests().execute(command) : CompletableFuture.failedFuture(early);
+  }
+
+  @Override
+  public boolean isAnnounced() {
+    if (!announced && engine.views().deployments().isAnnounced()) {
+      announced = true;
+    }
+    return announced;
   }
 
   private static boolean canStartRuns(Request.Command command) {

@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 interface Replica {
 
+  /** Whether this node has applied the announcement of this process's workflow types. */
+  default boolean isAnnounced() {
+    return true;
+  }
+
   /** Returns this node's role and the leader that it knows. */
   RoleChange role();
 

@@ -202,6 +202,9 @@ public final class BranchJournal {
    *     {@link #NO_VERSION} if nothing is recorded, and the caller must {@link #chooseVersion}
    */
   public int replayVersion(Operation.MarkVersion operation) {
+    if (host.isProbe() && isPastMarkerAtEnd(operation)) {
+      return 0;
+    }
     if (!awaitEntryOrActive(true)) {
       return NO_VERSION;
     }
@@ -226,6 +229,16 @@ public final class BranchJournal {
       return activeVersion(operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())));
     }
     return version;
+  }
+
+  /**
+   * Whether the journal ends here and the owner skips the marker. A probe must see that such a run needs the old code.
+   * A shadow waits for the next entry instead, because its head may lag behind the rollouts that it compares with.
+   */
+  private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
+    return nextPosition() <= position + 1
+        && !services.reader().isQueued(host.info())
+        && activeVersion(operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info()))) == 0;
   }
 
   private int activeVersion(Operation.MarkVersion operation, long lastEventMs) {

@@ -34,6 +34,7 @@ public final class RunHost implements GuardedRun {
 
   private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
+  private volatile boolean isProbe;
   private final RunInfo info;
   private final RunProgram code;
   private final SleepScheduler sleeping;
@@ -193,12 +194,18 @@ public final class RunHost implements GuardedRun {
    * journal: such a replica receives no notifications and never becomes active.
    */
   public void startProbe() {
+    isProbe = true;
     try (ShortLock _ = lock.hold()) {
       if (code.missingCodeMessage() == null && services.crashGuard().allowsVersionProbe(info.run())) {
         current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
         current.start();
       }
     }
+  }
+
+  /** Whether this replica was started by {@link #startProbe}. */
+  boolean isProbe() {
+    return isProbe;
   }
 
   /**
